@@ -145,6 +145,7 @@ func (in dataset) topN(typ reflect.Type, n int, by criteria) dataset {
 
 // Limit returns the first n records, in the order of the input. Each task stops reading once it has n records, but the functions before Limit
 // may be called for a few hundred more. A dataset that other operators use as well is computed as far as they need it.
+// A compressed file that records are taken from is still read up to their checksum.
 func Limit[T any](in Dataset[T], n int) Dataset[T] {
 	return Dataset[T]{d: in.d.limit(reflect.TypeFor[T](), n)}
 }

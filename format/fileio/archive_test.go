@@ -159,6 +159,13 @@ func TestGlobWithoutMatchWarns(t *testing.T) {
 	}
 }
 
+func TestGlobsWithoutAnyMatchFail(t *testing.T) {
+	dir := directory(t, map[string]string{"1": zipOf(t, "d/a.csv", "1"), "2": zipOf(t)})
+	_, err := local.Collect(t.Context(), fileio.Read(engine.NewJob("test"), dir, fileio.Members("*.csv", "*.txt")))
+	expectError(t, err, `the glob "*.csv" or "*.txt"; the first members are "d/a.csv"`, "without globs")
+	expect(t, dir+"/2", with(fileio.Members("*.csv")))
+}
+
 // Fletch 1.8 matched the stored names, so its jobs must not lose members silently. The second name is in Shift JIS.
 func TestGlobOfStoredNameWarns(t *testing.T) {
 	for stored, warnings := range map[string]int{`in\a.csv`: 1, "\x95\\.csv": 1, `in\a.txt`: 0, "\x82.csv": 0} {

@@ -100,7 +100,7 @@ func (s *entries) nextFile() error {
 		return err
 	}
 	if len(s.files) == 0 {
-		s.members.report(s.task.WarnIfAll)
+		s.members.report(s.task)
 		return io.EOF
 	}
 	in := s.files[0]

@@ -7,6 +7,7 @@ import (
 
 	"github.com/bmatcuk/doublestar/v4"
 
+	"fletch/engine"
 	"fletch/format/internal/missingfield"
 )
 
@@ -53,15 +54,21 @@ func matches(glob, name string) bool {
 	return doublestar.MatchUnvalidated(path.Clean(glob), name) || slashed != glob && doublestar.MatchUnvalidated(path.Clean(slashed), name)
 }
 
-// report warns of the globs that have not matched. The job shows a warning only if all of its tasks agree.
-func (s *selection) report(warnIfAll func(topic, text string)) {
+// report votes to warn of each glob that has not matched, and to fail the job if none has. All tasks must agree.
+func (s *selection) report(t *engine.Task) {
 	text := "" // a task without members leaves it to the others
 	if len(s.names) > 0 {
 		text = `no member matches the glob "{topic}"; the first members are ` + missingfield.List(s.names) + ": * does not match a /, but **/ matches any directories"
 	}
 	for i, glob := range s.globs {
 		if !s.matched[i] {
-			warnIfAll(glob, text)
+			t.WarnIfAll(glob, text)
 		}
+	}
+	if len(s.globs) > 0 && !slices.Contains(s.matched, true) {
+		if text != "" {
+			text += "; if no member may be right, call fileio.Members() without globs, and filter by File.Member"
+		}
+		t.FailIfAll(strings.Join(s.globs, `" or "`), text)
 	}
 }

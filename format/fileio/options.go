@@ -23,7 +23,8 @@ func Decompress() Option { return source.Own(func(o *options) { o.decompress = t
 
 // Members reads each file as a zip or tar archive, and returns its members in their order. A tar archive may be compressed. With globs, such
 // as "**/*.jpg", only members that match one are read. Directories, devices and the metadata of macOS (__MACOSX/, ._x)
-// are skipped. A link is a failed record. A glob that matches no member of any archive causes a warning.
+// are skipped. A link is a failed record. A glob that matches no member of any archive causes a warning,
+// and the job fails if none of the globs matches one.
 func Members(globs ...string) Option {
 	return source.Own(func(o *options) {
 		o.archives, o.globs = true, append(o.globs, globs...)

@@ -1,14 +1,12 @@
 package attempt
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"fletch/fault"
-	"fletch/internal/files/readnotes"
 	"fletch/internal/plan"
 	"fletch/storage"
 )
@@ -98,13 +96,4 @@ func withoutOptions(output string) string {
 		output, _, _ = strings.Cut(output, "?")
 	}
 	return output
-}
-
-// watchFiles returns a context that turns doubts about input files into warnings.
-func (a *attempt) watchFiles(r *run) context.Context {
-	return readnotes.WatchDoubts(r.task.Context, func(doubt error) {
-		if root := r.job.Program[r.stage.Root]; !r.task.Sampled {
-			r.task.Warnings.Add(root.ID, fmt.Sprintf("%v: %v", root, doubt))
-		}
-	})
 }

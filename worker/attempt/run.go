@@ -80,7 +80,7 @@ func (a *attempt) newRun(search *exec.Failures) *run {
 	r.storing, r.stopStoring = context.WithCancel(a.ctx)
 	r.notes.WantsUnread = j.Graph != nil && j.Graph.Copy() != nil
 	r.task = a.newTask(r, search)
-	r.task.Context = readnotes.WithNotes(a.watchFiles(r), &r.notes)
+	r.task.Context = readnotes.WithNotes(r.task.Context, &r.notes)
 	return r
 }
 

@@ -259,7 +259,8 @@ const (
 // may just as well be in the rest.
 func (f *File) checkRest() {
 	midStream := f.text != nil && f.text.packed.open != nil && f.pos > 0 && !f.ended
-	if !midStream || readnotes.InTask(f.ctx) {
+	report := readnotes.DoubtWatcher(f.ctx)
+	if !midStream || report == nil {
 		return
 	}
 	read, err := f.pos, f.damage
@@ -270,7 +271,7 @@ func (f *File) checkRest() {
 		}
 	}
 	if d := exec.DamageOf(err); d != nil && d.Offset < read && !errors.Is(err, io.ErrUnexpectedEOF) {
-		readnotes.ReportDoubt(f.ctx, fmt.Errorf("%w; its earlier records may be garbled", err))
+		report(fmt.Errorf("%w; its earlier records may be garbled", err))
 	}
 }
 

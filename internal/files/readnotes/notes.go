@@ -1,9 +1,8 @@
 // Package readnotes carries observations about an input file from the code that reads its bytes to the task or the
 // command that uses its records. They travel in a context, so the formats in between need not know them.
 //
-// A doubt, such as that a later checksum is wrong, is not an error, because the job may still be right. It becomes
-// a warning if the work succeeds, and helps to explain a failure. Notes holds facts whose meaning depends on the job,
-// and CountBytes measures progress.
+// Notes holds facts whose meaning depends on the job, and CountBytes measures progress. A doubt, such as that a later
+// checksum is wrong, is for fletch head and fletch schema, which read only the beginning of a file.
 package readnotes
 
 import (
@@ -41,9 +40,6 @@ type notesKey struct{}
 func WithNotes(ctx context.Context, n *Notes) context.Context {
 	return context.WithValue(ctx, notesKey{}, n)
 }
-
-// InTask reports whether a context is that of a job's task, which has Notes.
-func InTask(ctx context.Context) bool { return ctx.Value(notesKey{}) != nil }
 
 // WantsUnread reports whether a reader should look for columns that the record type lacks.
 func WantsUnread(ctx context.Context) bool {
@@ -99,14 +95,10 @@ func WatchDoubts(ctx context.Context, f func(doubt error)) context.Context {
 	return context.WithValue(ctx, doubtsKey{}, f)
 }
 
-// ReportDoubt passes a doubt to the watcher of a context, if it has one. The doubt names the file. Nil is ignored.
-func ReportDoubt(ctx context.Context, doubt error) {
-	if doubt == nil {
-		return
-	}
-	if f, ok := ctx.Value(doubtsKey{}).(func(error)); ok {
-		f(doubt)
-	}
+// DoubtWatcher returns the function of WatchDoubts, or nil. A doubt names its file.
+func DoubtWatcher(ctx context.Context) func(doubt error) {
+	f, _ := ctx.Value(doubtsKey{}).(func(error))
+	return f
 }
 
 type counterKey struct{}
