@@ -97,6 +97,11 @@ func (o *ownOutput) Cleanup(context.Context) error {
 // begin begins the outputs, and waits for the probe of their stores. Main shows its warnings at once. Otherwise they
 // are returned for the report, because the caller of Run may have no log.
 func (p *prepared) begin(ctx context.Context) (unshown []string, _ error) {
+	if p.probe.Refuses { // otherwise the two overlap, which saves round trips
+		if _, err := p.probe.Wait(); err != nil {
+			return nil, err
+		}
+	}
 	if err := p.retry(ctx, "begin the outputs", 0, func() error { return p.steps.Begin(ctx) }); err != nil {
 		return nil, err
 	}

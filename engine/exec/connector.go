@@ -42,7 +42,9 @@ type Connector struct {
 	In func(g *plan.Graph) *Connector
 	// Route returns the port of the exchange before such a sink. Its Finish has no receipt.
 	Route func(t *Task, output string, to Shuffled) (Transfer, error)
-	// IgnoresConditions probes the store of such a sink, as storage.IgnoresConditions does for a directory.
+	// CheckConditions probes the store of such a sink, and returns an error if commits could be lost there.
+	CheckConditions func(ctx context.Context) error
+	// IgnoresConditions is unused.
 	IgnoresConditions func(ctx context.Context) (bool, error)
 	// Written returns the data files in the receipts of such a sink.
 	Written func(ctx context.Context, output string, receipts []string) ([]plan.Written, error)

@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"slices"
 	"sync"
 
 	"fletch/internal/diag/traffic"
+	"fletch/internal/files/fileref"
 	"fletch/storage"
 )
 
@@ -14,8 +16,9 @@ import (
 type Open func(ctx context.Context, bucket string, options url.Values) (Client, error)
 
 // Register makes the objects of a kind of store usable as inputs and outputs. Their names begin with scheme:// and may end in options, as in
-// scheme://bucket/dir?region=eu-west-1.
+// scheme://bucket/dir?region=eu-west-1. Every store also has the option single_writer.
 func Register(scheme string, open Open, options ...string) {
+	options = append(slices.Clone(options), fileref.SingleWriter)
 	storage.Register(scheme, &store{
 		scheme: scheme, open: open, options: options, clients: map[name]*opened{},
 		shared: shared{tasks: map[identity]int{}}, prefetches: make(chan struct{}, maxPrefetches),
