@@ -44,8 +44,6 @@ type Connector struct {
 	Route func(t *Task, output string, to Shuffled) (Transfer, error)
 	// CheckConditions probes the store of such a sink, and returns an error if commits could be lost there.
 	CheckConditions func(ctx context.Context) error
-	// IgnoresConditions is unused.
-	IgnoresConditions func(ctx context.Context) (bool, error)
 	// Written returns the data files in the receipts of such a sink.
 	Written func(ctx context.Context, output string, receipts []string) ([]plan.Written, error)
 	// Sparing returns the functions of such a sink whose commits leave some partitions as they are: see plan.Written.

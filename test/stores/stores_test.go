@@ -80,8 +80,14 @@ func (o output) ids(t *testing.T) []int64 {
 	return ids
 }
 
+func (o output) wantRefusal(t *testing.T) {
+	if _, err := o.run(t, 0, 1, sink.Append(), ""); !strings.Contains(fmt.Sprint(err), "single_writer=true") {
+		t.Errorf("an append says %v", err)
+	}
+}
+
 // oneAtATime leaves the rows 0 and 1.
-func (o output) oneAtATime(t *testing.T, warns bool) {
+func (o output) oneAtATime(t *testing.T) {
 	for _, step := range []struct {
 		from, to int64
 		mode     sink.Option
@@ -94,7 +100,7 @@ func (o output) oneAtATime(t *testing.T, warns bool) {
 		{1, 2, sink.Append(), "monday"},
 	} {
 		result, err := o.run(t, step.from, step.to, step.mode, step.runID)
-		if err != nil || strings.Contains(fmt.Sprint(result.Warnings), "can lose commits") != warns {
+		if err != nil || strings.Contains(fmt.Sprint(result.Warnings), "can lose commits") {
 			t.Fatalf("%+v: %v, with the warnings %q", step, err, result.Warnings)
 		}
 		if ids := o.ids(t); len(ids) != int(step.to) || len(slices.Compact(ids)) != int(step.to) {
@@ -138,9 +144,14 @@ func TestStores(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			options := "?endpoint=" + test.start(t).Endpoint + test.options // a process has one client for each URL
+			if test.ignores {
+				directory("s3://bucket/files" + options).wantRefusal(t)
+				deltaTable("s3://bucket/table" + options).wantRefusal(t)
+				options += "&single_writer=true"
+			}
 			files, table := directory("s3://bucket/files"+options), deltaTable("s3://bucket/table"+options)
-			files.oneAtATime(t, test.ignores)
-			table.oneAtATime(t, test.ignores)
+			files.oneAtATime(t)
+			table.oneAtATime(t)
 			if !test.ignores {
 				files.race(t, "is writing output")
 				table.race(t, "")
@@ -162,7 +173,7 @@ func TestNessie(t *testing.T) {
 			t.Errorf("the copy has %v, want %v", got, want)
 		}
 	}
-	table.oneAtATime(t, false)
+	table.oneAtATime(t)
 	follow()
 	table.race(t, "")
 	follow()

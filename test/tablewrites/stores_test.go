@@ -1,8 +1,10 @@
 package tablewrites
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -13,10 +15,14 @@ import (
 	"fletch/connector"
 	"fletch/engine"
 	"fletch/fault"
+	"fletch/format/delta"
+	"fletch/format/iceberg"
 	"fletch/format/jsonio"
 	"fletch/format/sink"
 	"fletch/internal/sys/disktest"
 	"fletch/local"
+	"fletch/report"
+	"fletch/storage/object"
 )
 
 func (l *lake) ignoreConditions() { l.ThirdParty, l.IgnoresAbsent, l.IgnoresVersion = true, true, true }
@@ -47,18 +53,88 @@ func (l *lake) dropLastCommit() {
 	})
 }
 
-func TestWarningOfIgnoredConditions(t *testing.T) {
-	for ignores, want := range map[bool]int{false: 0, true: 2} {
-		inBoth(t, func(t *testing.T, l *lake) {
-			l.ThirdParty, l.IgnoresAbsent = true, ignores
-			l.add("")
-			in := engine.FromSlice(newJob(), rows("a1"))
-			jsonio.Write(in, l.root+"-directory")
-			result := must(local.Run(t.Context(), write(l, in), local.Config{}))
-			if l.expect("a1"); strings.Count(fmt.Sprint(result.Warnings), "can lose commits") != want || len(l.staged()) > 0 {
-				t.Errorf("the job says %q, and leaves %q", result.Warnings, l.staged())
+// declared returns a URL with the option that the refusal of a job names.
+func declared(t *testing.T, url string, refusal error) string {
+	t.Helper()
+	option := regexp.MustCompile(`ignores the conditions .* add the option (\S+) to the URL`).
+		FindStringSubmatch(fmt.Sprint(refusal))
+	if option == nil {
+		t.Fatalf("the job says %v", refusal)
+	}
+	return url + "?" + option[1]
+}
+
+func (l *lake) keys() (keys []string) {
+	for _, o := range must(l.List(l.t.Context(), "", object.Cursor{})).Objects {
+		keys = append(keys, o.Key)
+	}
+	return keys
+}
+
+func TestIgnoredConditionsNeedASingleWriter(t *testing.T) {
+	for _, format := range []string{"delta", "iceberg", "directory"} {
+		for _, config := range []local.Config{{}, {RunID: "monday"}} {
+			l := newLake(t, format)
+			l.ignoreConditions()
+			run := func(url, id string) (report.Job, error) {
+				in := engine.FromSlice(newJob(), rows(id))
+				switch format {
+				case "delta":
+					delta.Write(in, url, l.create)
+				case "iceberg":
+					iceberg.Write(in, url, "db.t", l.create)
+				default:
+					jsonio.WriteWith(in, url, sink.Append())
+				}
+				return local.Run(t.Context(), in.Job(), config)
 			}
-		})
+			url := cmp.Or(l.url, l.root)
+			_, refusal := run(url, "a1")
+			if left := l.keys(); len(left) > 0 && format != "iceberg" { // only its new table says where the store is
+				t.Errorf("%s: the refused job leaves %q", format, left)
+			}
+			result, err := run(declared(t, url, refusal), "a2")
+			if err != nil || strings.Contains(fmt.Sprint(result.Warnings), "lose commits") {
+				t.Fatalf("%s: after following the advice: %v, %q", format, err, result.Warnings)
+			}
+			before := l.keys()
+			config.RunID = strings.ReplaceAll(config.RunID, "monday", "tuesday")
+			_, refusal = run(url, "a3")
+			if declared(t, url, refusal); !slices.Equal(l.keys(), before) {
+				t.Errorf("%s: the refused job has changed %q to %q", format, before, l.keys())
+			}
+			if format != "directory" {
+				l.expect("a2")
+			}
+		}
+	}
+}
+
+func TestNewDirectoryWithIgnoredConditions(t *testing.T) {
+	for options, want := range map[string]int{"": 1, "?single_writer=true": 0} {
+		l := newLake(t, "directory")
+		l.ignoreConditions()
+		in := engine.FromSlice(newJob(), rows("a1"))
+		jsonio.Write(in, l.root+options)
+		if result := must(local.Run(t.Context(), in.Job(), local.Config{})); len(result.Warnings) != want {
+			t.Errorf("with %q, the job says %q", options, result.Warnings)
+		}
+	}
+}
+
+func TestAppendNeedsTheAnswerOfTheProbe(t *testing.T) {
+	l := newLake(t, "directory")
+	l.ignoreConditions()
+	l.Fail = func(_, key string) error {
+		if strings.Contains(key, "/probe-") {
+			return fault.WithClass(fault.Permanent, errForbidden)
+		}
+		return nil
+	}
+	in := engine.FromSlice(newJob(), rows("a1"))
+	jsonio.WriteWith(in, l.root, sink.Append())
+	if err := l.run(in.Job(), local.Config{}); !errors.Is(err, errForbidden) {
+		t.Errorf("got %v", err)
 	}
 }
 
@@ -165,6 +241,7 @@ func TestLostCommitIsInNoCheckpoint(t *testing.T) {
 func TestLateCommitWithoutConditionsFindsItsFiles(t *testing.T) {
 	l := newLake(t, "delta")
 	l.ignoreConditions()
+	l.root += "?single_writer=true"
 	commit, cleanup := stage(l)
 	l.aroundCommit(func(commit func() error) error { return errors.Join(cleanup(), commit()) })
 	l.outcome(commit(), "")

@@ -129,7 +129,7 @@ type lastCalls struct {
 
 func (s *sink) steps() *exec.Connector {
 	return &exec.Connector{
-		Begin: s.begin, Cleanup: s.cleanup, Load: s.loadValue, Swap: s.swapValue, IgnoresConditions: s.ignoresConditions,
+		Begin: s.begin, Cleanup: s.cleanup, Load: s.loadValue, Swap: s.swapValue, CheckConditions: s.checkConditions,
 		Audit: s.audit, Written: s.written, Sparing: s.sparing, For: s.forRun, CheckRemoval: s.checkRemoval,
 		Commit: func(ctx context.Context, id string, receipts []string) error {
 			return s.commit(ctx, id, receipts, change{})

@@ -68,12 +68,16 @@ func newToken() string { return strings.ToLower(rand.Text()[:tokenBytes]) }
 
 const tokenBytes = 16
 
-func (s *sink) ignoresConditions(ctx context.Context) (bool, error) {
+func (s *sink) checkConditions(ctx context.Context) error {
 	p, err := s.place(ctx)
 	if err != nil {
-		return false, err
+		return err
 	}
-	return p.side.IgnoresConditions(ctx)
+	ignores, err := p.side.IgnoresConditions(ctx)
+	if ignores && !fileref.HasSingleWriter(p.store.Options) {
+		return fileref.ErrIgnoresConditions
+	}
+	return err
 }
 
 func stagingKey(id string) string { return fmt.Sprintf("job.%.16x", sha256.Sum256([]byte(id))) }
@@ -164,6 +168,10 @@ func (s *sink) begin(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
+	// A catalog's new table had no place yet when the job's probe began.
+	if err := s.checkConditions(ctx); err != nil {
+		return err
+	}
 	if err := s.createRecord(ctx, id, head, d); err != nil {
 		return err
 	}
@@ -189,11 +197,7 @@ func (s *sink) createRecord(ctx context.Context, id string, head Head, d *Defini
 		}
 		st.Format, st.Token, st.Definition, st.Mode = stagingFormat, newToken(), d, s.mode
 		st.Since, st.Blind = s.versionRead(ctx, head, st.store)
-		if err := st.save(ctx); err != nil {
-			return raced(err)
-		}
-		_, err = st.side.IgnoresConditions(ctx) // a catalog's new table had no place yet when the job's probe began
-		return err
+		return raced(st.save(ctx))
 	})
 }
 

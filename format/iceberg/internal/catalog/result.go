@@ -125,6 +125,9 @@ func (t *Table) storeOptions(r *result) (url.Values, error) {
 	if t.wantsVending() && len(r.credentials()) > 0 {
 		options.Set(catalogcreds.Option, t.key())
 	}
+	if !strings.Contains(r.root.scheme, "/") && r.root.scheme != "file" { // a path has no options
+		options.Set(fileref.SingleWriter, t.options.Get(fileref.SingleWriter))
+	}
 	switch r.root.scheme {
 	case "az":
 		options.Set("account", r.root.account())

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"fletch/internal/auth/catalogcreds"
+	"fletch/internal/files/fileref"
 	"fletch/storage/object/retry"
 )
 
@@ -28,8 +29,10 @@ type Table struct {
 var (
 	knownOptions = []string{
 		"warehouse", "scope", "oauth2_server", "sigv4", "region", "s3_endpoint", "env", "vending", "allow_http",
+		fileref.SingleWriter,
 	}
-	word = regexp.MustCompile(`^[\w-]{0,64}$`)
+	switches = []string{"vending", "allow_http", fileref.SingleWriter}
+	word     = regexp.MustCompile(`^[\w-]{0,64}$`)
 )
 
 // Parse checks a catalog's URL and the name of a table, such as sales.orders. It does no I/O and reads no secret. After it, the stores of this
@@ -65,7 +68,7 @@ func checkOption(name string, values []string) error {
 			name, strings.Join(knownOptions, ", "))
 	case len(values) > 1 || value == "":
 		want = "one value"
-	case (name == "vending" || name == "allow_http") && value != "true" && value != "false":
+	case slices.Contains(switches, name) && value != "true" && value != "false":
 		want = "true or false"
 	case (name == "oauth2_server" || name == "s3_endpoint") && origin(value) == "":
 		want = "a URL like https://example.com, without credentials or parameters"
