@@ -229,10 +229,19 @@ func (s stagedState) published(dir string, m manifest.Manifest) func(name string
 	if s.reservation != nil {
 		visible = m.VisibleDuring(s.reservation.Reservation)
 	}
+	// The records of the latest commit outlast what it has removed, even if its reservation is lost.
+	var removed map[string]bool
+	var replaced bool
+	if slices.Contains(s.hidden, m.Job) {
+		removed = m.RemovedSet()
+		replaced = !isRemoved(filepath.Join(dir, manifest.StagingName, m.Job, manifest.ReplacesName))
+	}
 	return func(name string) bool {
 		switch {
 		case visible.Parts[name]:
 			return true
+		case replaced || removed[name]:
+			return false
 		case slices.ContainsFunc(s.hidden, func(job string) bool { return manifest.Wrote(job, name) }):
 			return false
 		case s.reservation != nil && !visible.Has(name):

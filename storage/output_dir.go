@@ -113,6 +113,9 @@ func prepare(path string, loc plan.Location) error {
 	if err := checkPrevious(path, loc.Mode); err != nil {
 		return err
 	}
+	if err := checkHistoryKept(path, loc); err != nil {
+		return err
+	}
 	if err := vfs.MkdirAll(filepath.Dir(path), 0o777); err != nil {
 		return fmt.Errorf("output %s: make its parent directory: %w", path, err)
 	}

@@ -3,6 +3,7 @@ package storage
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"path/filepath"
 	"slices"
@@ -100,4 +101,46 @@ func findHidden(dir string, entries []fs.DirEntry, beginning string) (found stri
 		}
 	}
 	return found
+}
+
+// checkHistoryKept refuses to append to an output whose manifest is gone without a trace. The job would take it for a
+// plain directory of files, and could repeat what earlier runs have written.
+func checkHistoryKept(path string, loc plan.Location) error {
+	if loc.Mode != plan.Append || loc.Consumes != "" { // a job that reads only new files has checked when it listed them
+		return nil
+	}
+	_, err := lstatCurrent(path, filepath.Join(path, manifestName))
+	if !isMissing(err) {
+		return nil
+	}
+	part, err := findPart(path, func(name string) bool {
+		// The protocol of stores checks the parts of attempts itself, because they may be those of a first commit.
+		return manifest.IsSwappedPart(name) || !loc.ByManifest && manifest.IsAttemptPart(name)
+	})
+	if err != nil {
+		return fmt.Errorf("output %s: look at what is there: %w", path, err)
+	}
+	if part == "" || !isRemoved(filepath.Join(path, manifestName)) { // another job may have just made the output
+		return nil
+	}
+	return mayNotChange(path, loc.Mode, manifest.Lost(part))
+}
+
+// findPart returns the path of a file in an output whose name is wanted, or an empty string.
+func findPart(dir string, wanted func(name string) bool) (found string, _ error) {
+	entries, err := vfs.ReadDir(dir)
+	if isMissing(err) {
+		return "", nil
+	}
+	for _, e := range entries {
+		if path := filepath.Join(dir, e.Name()); e.IsDir() && isColumnDirectory(path) {
+			found, err = findPart(path, wanted)
+		} else if wanted(e.Name()) {
+			found = path
+		}
+		if found != "" || err != nil {
+			break
+		}
+	}
+	return found, err
 }

@@ -57,7 +57,7 @@ func RegisterManifestOutputs(open func(jobID, path string, loc plan.Location) Ma
 type manifestOutput struct {
 	ManifestOutput
 	path string
-	mode plan.Mode
+	loc  plan.Location
 }
 
 func newManifestOutput(jobID, path string, loc plan.Location) (*manifestOutput, error) {
@@ -65,7 +65,7 @@ func newManifestOutput(jobID, path string, loc plan.Location) (*manifestOutput, 
 		return nil, permanentf("output %s is committed by manifest, which this program can't do: "+
 			"run the job with package local or on a cluster", path)
 	}
-	return &manifestOutput{openManifestOutput(jobID, path, loc), path, loc.Mode}, nil
+	return &manifestOutput{openManifestOutput(jobID, path, loc), path, loc}, nil
 }
 
 // pathOf returns the path of an output on a file system.
@@ -103,10 +103,10 @@ func (o *manifestOutput) checkDirectory() error {
 		return fmt.Errorf("output %s: look at what is there: %w", o.path, err)
 	case reason == "":
 		return nil
-	case o.mode == plan.Create:
+	case o.loc.Mode == plan.Create:
 		return manifest.Exists(o.path)
 	}
-	return mayNotChange(o.path, o.mode, reason)
+	return mayNotChange(o.path, o.loc.Mode, reason)
 }
 
 // Reserve implements StoreOutput.
@@ -118,6 +118,9 @@ func (o *manifestOutput) Reserve(shared bool) error {
 	}
 	if err := CheckNothingLost(context.Background(), o.path); err != nil {
 		return fmt.Errorf("output %s: %w", o.path, err)
+	}
+	if err := checkHistoryKept(o.path, o.loc); err != nil {
+		return err
 	}
 	if err := vfs.MkdirAll(parent, 0o777); err != nil {
 		return fmt.Errorf("output %s: make its parent directory: %w", o.path, err)

@@ -53,7 +53,6 @@ func (o *output) cleanFrom(ctx context.Context, s *survey) (err error) {
 	// Only its own process creates the reservation of a sole job, and only once. So if it is still there after the commit, no other job has
 	// changed the manifest since.
 	alone := s != nil && o.sole.Load() && o.checkHolder(s.holder) == nil
-	committed := s != nil
 	if s == nil {
 		s, err = o.survey(ctx)
 	}
@@ -80,13 +79,13 @@ func (o *output) cleanFrom(ctx context.Context, s *survey) (err error) {
 	if err := o.abandon(ctx, o.uploadsOf(there.jobs, s.uploads, reserved)); err != nil {
 		return err
 	}
-	mode := o.loc.Mode
-	if reserved { // the process of another job may have found this reservation
-		mode = holder.Mode
-	}
 	// A file system can lose the reservation. The job's records then show that no clean-up has ended.
-	owns := reserved || committed && o.name.isPath() && holder.Job == "" && m.Job == o.jobID && len(there.staged) > 0
-	replaced := owns && mode == plan.Replace && m.Job == o.jobID
+	owns := reserved || o.name.isPath() && holder.Job == "" && m.Job == o.jobID && len(there.staged) > 0
+	replaces := reserved && holder.Mode == plan.Replace && m.Job == o.jobID
+	replaced := replaces || owns && there.isReplacing(m)
+	if !owns && m.Job == o.jobID && there.isReplacing(m) { // its records must stay, because they hide the old parts
+		return fmt.Errorf("job %s has reserved the output, and removes the replaced parts", holder.Job)
+	}
 	left := orphanedParts(there, m, owns, replaced)
 	mayLand := holder.Aborted || reserved && o.evicts // even a dead process may have a request on its way
 	aborted := mayLand && !o.isPublished(m) && (len(left) > 0 || holder.Empty)
@@ -116,7 +115,7 @@ func (o *output) cleanFrom(ctx context.Context, s *survey) (err error) {
 	}
 	_, exists := there.files[manifest.QuarantineName]
 	outdated := replaced || m.Job == o.jobID && slices.Contains(m.Removed, manifest.QuarantineName)
-	if exists && reserved && m.Quarantine == nil && (outdated || mode == plan.Create && m.Job == "") {
+	if exists && reserved && m.Quarantine == nil && (outdated || holder.Mode == plan.Create && m.Job == "") {
 		if err := o.removeQuarantine(ctx); err != nil {
 			return err
 		}

@@ -21,6 +21,7 @@ type contents struct {
 	jobs   map[string]bool   // the jobs that have staged something or have an active tombstone, and this one
 
 	tombstones []tombstone
+	replacers  []string // the jobs that have staged manifest.ReplacesName
 }
 
 // list returns what is below the name of the output. It stops at a page after which enough returns true.
@@ -51,6 +52,9 @@ func (o *output) list(ctx context.Context, enough func(contents) bool) (contents
 func (c *contents) add(name string, f Object, o *output) {
 	below, isStaged := strings.CutPrefix(name, stagingName)
 	job, part, ofJob := strings.Cut(below, "/")
+	if isStaged && part == manifest.ReplacesName {
+		c.replacers = append(c.replacers, job)
+	}
 	switch {
 	case strings.HasSuffix(name, "/") || name == "": // consoles make such objects to show directories
 	case !isStaged:
@@ -82,6 +86,9 @@ func (c *contents) addTombstone(f Object, expire bool) {
 		c.tombstones = append(c.tombstones, t)
 	}
 }
+
+// isReplacing reports whether the commit of m is a replacement whose clean-up has not ended.
+func (c *contents) isReplacing(m manifest.Manifest) bool { return slices.Contains(c.replacers, m.Job) }
 
 // isOrphan reports whether a job has written a file without publishing it. named holds the names in the manifest.
 func (c *contents) isOrphan(name string, named map[string]bool) bool {
@@ -161,8 +168,7 @@ func (o *output) check(c contents, named map[string]bool) error {
 		case !inColumns(path.Dir(name)), o.loc.Mode == plan.Replace && !manifest.IsReplaceable(path.Base(name)):
 			return retry.Permanentf(verb, o.name, verbs[o.loc.Mode], o.name.with(o.key(name)).String()+" is not part of an output: move it away or choose another output")
 		case o.name.isPath() && !complete && !named[name] && manifest.IsAttemptPart(path.Base(name)):
-			return retry.Permanentf(verb, o.name, verbs[o.loc.Mode],
-				"it has the part "+name+", but has lost its "+manifestName+": "+manifest.LostAdvice)
+			return retry.Permanentf(verb, o.name, verbs[o.loc.Mode], manifest.Lost(name))
 		}
 	}
 	if there && !complete && o.loc.Mode == plan.Replace {

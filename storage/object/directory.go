@@ -80,7 +80,8 @@ func (d directory) Clear() error {
 }
 
 // recordForm matches the names in the directory of a job's records.
-var recordForm = regexp.MustCompile(`^(` + beatName + `|quarantine-[0-9a-f]+|[^/]+\.[0-9]{5,})$`)
+var recordForm = regexp.MustCompile(
+	`^(` + beatName + `|` + manifest.ReplacesName + `|quarantine-[0-9a-f]+|[^/]+\.[0-9]{5,})$`)
 
 // isForeign reports whether another program has staged a file in a directory, as Spark does under the same name.
 func (o *output) isForeign(name string) bool {

@@ -204,6 +204,9 @@ func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version s
 		there.holder.Empty = true
 		err = o.rewrite(ctx, there.holder, there.version)
 	}
+	if err == nil && version != "" && o.loc.Mode == plan.Replace && o.name.isPath() {
+		_, err = o.client.Put(ctx, o.staged(manifest.ReplacesName), nil, Condition{})
+	}
 	if err == nil {
 		err = failpoint.Check(failpoint.OutputLinked)
 	}

@@ -2,6 +2,7 @@ package object
 
 import (
 	"context"
+	"strings"
 
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
@@ -51,6 +52,13 @@ func (o *output) removedParts(
 	for _, name := range m.Removed { // a clean-up by version 1.9 leaves them
 		if _, exists := there.files[name]; exists && name != manifest.QuarantineName {
 			removed[name] = true
+		}
+	}
+	if there.isReplacing(m) { // that job has lost its reservation
+		for _, key := range orphanedParts(there, m, false, true) {
+			if name := strings.TrimPrefix(key, o.key("")); !belongsTo(o.jobID, name) && !manifest.IsPage(name) {
+				removed[name] = true
+			}
 		}
 	}
 	if r == nil {

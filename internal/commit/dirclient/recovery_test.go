@@ -15,6 +15,7 @@ import (
 
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 	"fletch/internal/sys/vfs/memfs"
@@ -160,6 +161,97 @@ func TestLostManifest(t *testing.T) {
 			wantJobs(t, out, "D")
 		})
 	}
+}
+
+func TestManifestLostBetweenJobs(t *testing.T) {
+	for _, wrote := range []bool{false, true} {
+		for _, byManifest := range []bool{false, true} {
+			inMemory(t, func(t *testing.T, _ *memfs.Disk) {
+				must(t, errors.Join(vfs.RemoveAll(out), run("A", location(out, plan.Append, wrote), "k=1")))
+				must(t, vfs.Remove(success))
+				loc := location(out, plan.Append, byManifest)
+				faulttest.Want(t, run("B", loc, "k=1"), fault.Permanent, "has lost its _SUCCESS", "create an empty")
+				faulttest.Want(t, storage.Stage("B-0", loc), fault.Permanent, "has lost its _SUCCESS")
+				wantJobs(t, out, "A")
+				must(t, errors.Join(vfs.WriteFile(success, nil, 0o666), run("B", loc, "k=1")))
+				wantJobs(t, out, "A B")
+			})
+		}
+	}
+}
+
+func TestAppendBesidePartsOfOtherEngines(t *testing.T) {
+	for _, byManifest := range []bool{false, true} {
+		dir := t.TempDir()
+		for _, name := range []string{
+			"part-00000", "part-00001.txt", "part-00002-0a1b2c3d-0000-4000-8000-123456789012.txt",
+			"part-00003-0a1b2c3d-0000-4000-8000-123456789012-c000.txt",
+		} {
+			must(t, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
+		}
+		must(t, run("A", location(dir, plan.Append, byManifest), "k=1"))
+	}
+}
+
+// dieWithoutReservation lets job B lose its reservation at its commit, and die before it deletes the old part.
+func dieWithoutReservation(t *testing.T, disk *memfs.Disk, loc plan.Location) {
+	commit, err := stage("B", loc, "k=1")
+	must(t, err)
+	committed := false
+	defer vfs.Use(disk.Process(func(c memfs.Call, perform func() error) error {
+		if committed {
+			return syscall.EIO
+		}
+		if committed = c.Name == "rename" && c.Path == success; committed {
+			must(t, disk.Process(nil).Remove(reservation))
+		}
+		return perform()
+	}))()
+	if commit() == nil {
+		t.Fatal("the commit has succeeded")
+	}
+}
+
+func TestReservationLostBeforeCleanUp(t *testing.T) {
+	appendC := func(byManifest bool) func() error {
+		return func() error { return run("C", location(out, plan.Append, byManifest), "k=1") }
+	}
+	for name, next := range map[string]struct {
+		act  func() error
+		want string
+	}{
+		"a job that swaps":      {appendC(false), "B C"},
+		"a job with the option": {appendC(true), "B C"},
+		"the job's clean-up":    {func() error { return storage.Revoke("B-0", location(out, plan.Append, true)) }, "B"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inMemory(t, func(t *testing.T, disk *memfs.Disk) {
+				dieWithoutReservation(t, disk, location(out, plan.Replace, true))
+				wantJobs(t, out, "B")
+				must(t, next.act())
+				wantJobs(t, out, next.want)
+				if parts, err := vfs.ReadDir(out + "/k=1"); len(parts) != len(strings.Fields(next.want)) {
+					t.Errorf("other programs see %v, %v", parts, err)
+				}
+			})
+		})
+	}
+}
+
+func TestReservationOfRepairLostBeforeCleanUp(t *testing.T) {
+	inMemory(t, func(t *testing.T, disk *memfs.Disk) {
+		dieWithoutReservation(t, disk, location(out, plan.Append, true))
+		wantJobs(t, out, "A B")
+		text, err := vfs.ReadRegular(success, 1<<20)
+		must(t, err)
+		m := manifest.Parse(text) // becomes that of a repair
+		m.Removed = []string{m.Parts[0].Name}
+		m.Parts = m.Parts[1:]
+		must(t, vfs.WriteFile(success, m.Encode(), 0o666))
+		wantJobs(t, out, "B")
+		must(t, storage.Revoke("B-0", location(out, plan.Append, true)))
+		wantJobs(t, out, "B")
+	})
 }
 
 func TestReaderUndoesHalfOfARename(t *testing.T) {

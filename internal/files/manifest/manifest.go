@@ -86,6 +86,12 @@ const Beginning = "{\n  \"job\": "
 // LostAdvice says what to do about an output that has lost its manifest.
 const LostAdvice = "restore that file from a backup, or move the output away and write it again"
 
+// Lost says why a job may not append to a directory that has one of Fletch's parts, but no manifest.
+func Lost(part string) string {
+	return "it has the part " + part + ", but has lost its " + Name + ", which says what earlier runs have written: " +
+		LostAdvice + "; to append without that record, create an empty " + Name
+}
+
 // Encode returns the text of the manifest.
 func (m Manifest) Encode() []byte {
 	text, err := json.MarshalIndent(m, "", "  ")

@@ -27,6 +27,9 @@ const (
 	TurnsName = ".turns"
 	// MadeName is an empty directory. It says that a job has made the output's directory, and not the user.
 	MadeName = ".made"
+	// ReplacesName is an empty file among a job's records, on a file system. It says that the job replaces the output,
+	// so that the old parts stay hidden even if the reservation is lost.
+	ReplacesName = "replaces"
 )
 
 // ReservationBeginning is how the text of every reservation begins.
@@ -70,6 +73,12 @@ var attemptPartForm = regexp.MustCompile(
 // IsAttemptPart reports whether the last element of a path is the name of an attempt's part. While there is a
 // reservation, such a file is published only if the manifest names it.
 func IsAttemptPart(name string) bool { return attemptPartForm.MatchString(name) }
+
+// swappedPartForm matches the name that a job without sink.CommitByManifest gives a part if it may replace or append.
+var swappedPartForm = regexp.MustCompile(`^part-[0-9]{5,}-[^/]+-[0-9]{1,5}\.(csv|txt|jsonl|parquet|arrow)(\.gz|\.zst)?$`)
+
+// IsSwappedPart reports whether the last element of a path is the name of such a part.
+func IsSwappedPart(name string) bool { return swappedPartForm.MatchString(name) }
 
 // Wrote reports whether a job has written the part with this name. job is the ID of one of its outputs: the job's ID, a
 // dash and a number.
