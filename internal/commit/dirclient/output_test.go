@@ -292,6 +292,9 @@ func TestUnfitFileSystems(t *testing.T) {
 		"has no hard links":             {link: func(string, string) error { return syscall.ENOTSUP }},
 		"take the name of another file": {link: overwrite},
 		"mount option nocto":            mountedAs("nfs4 rw,nocto,hard"),
+		"mount option cache=f":          mountedAs("9p rw,cache=f,trans=virtio"),
+		"mount option cache=0x8f":       mountedAs("9p rw,cache=0x8f"),
+		"mount option loose":            mountedAs("9p rw,loose"),
 		"sshfs":                         mountedAs("fuse.sshfs rw"),
 	} {
 		out := filepath.Join(t.TempDir(), "out")
@@ -300,6 +303,13 @@ func TestUnfitFileSystems(t *testing.T) {
 		restore()
 		faulttest.Want(t, err, fault.Permanent, out, "sink.CommitByManifest can't work", reason)
 		wantOnly(t, out, 0)
+	}
+	for _, fit := range []string{"9p rw,cache=5", "9p rw,cache=0x1", "9p rw,mmap", "cifs rw,cache=strict"} {
+		restore := vfs.Use(mountedAs(fit))
+		if err := run("A", location(filepath.Join(t.TempDir(), "out"), plan.Create, true), "k=1"); err != nil {
+			t.Errorf("%s: %v", fit, err)
+		}
+		restore()
 	}
 }
 

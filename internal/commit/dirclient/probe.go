@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
+	"strconv"
+	"strings"
 
 	"fletch/fault"
 	"fletch/internal/sys/vfs"
@@ -50,12 +52,25 @@ func cachingOption(m vfs.Mount) string {
 	if m.Type == "fuse.sshfs" { // its options are not shown
 		return "the cache of sshfs"
 	}
-	for _, option := range []string{"nocto", "cache=loose", "cache=fscache"} { // of NFS, SMB and 9P
-		if slices.Contains(m.Options, option) {
+	known := []string{"nocto", "cache=loose", "cache=fscache"} // of NFS, SMB and 9P
+	for _, option := range m.Options {
+		if slices.Contains(known, option) || m.Type == "9p" && cachesNames(option) {
 			return "its mount option " + option
 		}
 	}
 	return ""
+}
+
+// cachesNames recognises the other spellings of 9P's modes. Older kernels show only the mode's name, and those since
+// Linux 6.4 its bits in hexadecimal, with or without 0x.
+func cachesNames(option string) bool {
+	const meta, loose, fscache = 0x02, 0x08, 0x80
+	mode, ok := strings.CutPrefix(option, "cache=")
+	if !ok {
+		return option == "loose" || option == "fscache"
+	}
+	bits, err := strconv.ParseUint(strings.TrimPrefix(mode, "0x"), 16, 32)
+	return err == nil && bits&(meta|loose|fscache) != 0
 }
 
 // probe checks in a turn that a link never replaces a file, and that a rename does.
