@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"fletch/internal/coord/lease"
 	"fletch/internal/sys/vfs"
 )
 
@@ -25,10 +27,14 @@ import (
 //
 // A directory without a lock file is removed only if it is empty or its name already ends in .dead. If the file system
 // has no locks, another file in the directory prevents a sweep. That file remains after the owner's death.
+//
+// Some mounts grant a lock that another machine holds, as NFS does with nolock. There, the owner names its process in
+// the lock file, and only a sweep that can see the end of that process removes the directory.
 const (
 	lockName     = "lock"
 	unlockedName = "unlocked"
 	deadSuffix   = ".dead"
+	maxOwner     = 1 << 10 // bytes
 )
 
 // lockedDir is a directory that exists as long as its lock is held.
@@ -85,6 +91,10 @@ func lockNewDir(dir string) (*lockedDir, error) {
 	if isLockless(err) {
 		lock, err = unlocked(lock)
 		taken = true
+	} else if taken && vfs.MountOf(dir).MayLockLocally() {
+		if _, err = io.WriteString(lock, lease.ThisProcess()); err == nil {
+			err = lock.Sync() // so that other machines see it
+		}
 	}
 	if err != nil {
 		return nil, errors.Join(err, lock.Close(), vfs.RemoveAll(dir))
@@ -190,6 +200,9 @@ func sweepDir(path string, rescue func(name string) error) error {
 	if taken, err := takeLock(lock); err != nil || !taken {
 		return errors.Join(err, lock.Close())
 	}
+	if ended, err := ownerEnded(lock); !ended {
+		return errors.Join(err, lock.Close())
+	}
 	if err := rescue(filepath.Base(path)); err != nil {
 		return errors.Join(err, lock.Close())
 	}
@@ -207,4 +220,16 @@ func sweepDir(path string, rescue func(name string) error) error {
 		dead += deadSuffix
 	}
 	return vfs.RemoveAll(dead)
+}
+
+// ownerEnded reports whether the owner of a lock file has certainly ended, given that this process has got the lock.
+func ownerEnded(lock vfs.File) (bool, error) {
+	owner, err := io.ReadAll(io.LimitReader(lock, maxOwner))
+	if err != nil {
+		return false, err
+	}
+	if len(owner) > 0 {
+		return lease.Ended(string(owner)), nil
+	}
+	return !vfs.MountOf(lock.Name()).MayLockLocally(), nil
 }

@@ -2,6 +2,7 @@ package vfs
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"fletch/internal/sys/platform"
@@ -26,6 +27,16 @@ func MountOf(path string) Mount {
 		return Mount{}
 	}
 	return findMount(string(table), path)
+}
+
+// MayLockLocally reports whether a lock may exclude only the processes that use this very mount, although others can
+// reach the same files.
+func (m Mount) MayLockLocally() bool {
+	isLocal := func(option string) bool {
+		return slices.Contains([]string{"nolock", "local_lock=all", "local_lock=flock", "nobrl"}, option) // NFS and SMB
+	}
+	kind, _, _ := strings.Cut(m.Type, ".")
+	return slices.Contains([]string{"fuse", "virtiofs", "9p", "vboxsf"}, kind) || slices.ContainsFunc(m.Options, isLocal)
 }
 
 var mountEscapes = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
