@@ -53,6 +53,9 @@ func (f localFolderFile) Write(p []byte) (int, error) {
 	return n, f.folder.explain(err)
 }
 
+// Sync is for the data files of tables. The drive is flushed when their commit is recorded.
+func (f localFolderFile) Sync() error { return vfs.SyncToDrive(f.File) }
+
 func (f localFolderFile) Commit() error { return f.folder.explain(f.Close()) }
 
 func (f localFolderFile) Discard() error {

@@ -23,6 +23,9 @@ func createFile(path string) (PartFile, error) {
 	return diskFile{f}, nil
 }
 
+// Sync leaves the file in the drive's cache, which is flushed before the commit point.
+func (f diskFile) Sync() error { return vfs.SyncToDrive(f.File) }
+
 func (f diskFile) Remove() error {
 	if err := vfs.Remove(f.Name()); err != nil && !isMissing(err) {
 		return err

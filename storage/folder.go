@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"iter"
+	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -208,12 +209,13 @@ func (f localFolder) removeUnfinished(prefix, except string) error {
 
 // put writes a file under the name unfinished, and renames it unless ready fails.
 func (f localFolder) put(unfinished, name string, content []byte, ready func() error) error {
-	file, err := createFile(f.path(unfinished))
+	opened, err := vfs.OpenFile(f.path(unfinished), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
 	if err != nil {
 		return f.explain(err)
 	}
+	file := diskFile{opened}
 	if _, err = file.Write(content); err == nil {
-		err = file.Sync()
+		err = opened.Sync()
 	}
 	if err = errors.Join(err, file.Close()); err == nil {
 		if err := ready(); err != nil {

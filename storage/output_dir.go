@@ -412,6 +412,7 @@ func (o *dirOutput) fill(ready string, previous vfs.File, m manifest.Manifest, n
 
 // assemble fills the directory that becomes the output, and makes it durable (invariant 2). The content of the parts was synced when they were
 // committed, so only their new names need a sync: first in the directories of sink.By, and last in ready, which also has the manifest.
+// Only that last sync flushes the drive.
 func (o *dirOutput) assemble(ready string, m manifest.Manifest, parts, quarantine []plan.Part, text []byte) error {
 	directories := directoriesOf(m)
 	for _, dir := range directories {
@@ -431,7 +432,7 @@ func (o *dirOutput) assemble(ready string, m manifest.Manifest, parts, quarantin
 		}
 	}
 	for _, dir := range directories {
-		if err := durable.SyncDir(filepath.Join(ready, dir)); err != nil {
+		if err := durable.SyncDirToDrive(filepath.Join(ready, dir)); err != nil {
 			return err
 		}
 	}
@@ -472,14 +473,12 @@ func (o *dirOutput) writeAtomically(path string, write func(io.Writer) error) er
 
 // syncUp makes the names in dir durable, and those in the directories above it, up to and including synced.
 func syncUp(dir, synced string) error {
-	for ; ; dir = filepath.Dir(dir) {
-		if err := durable.SyncDir(dir); err != nil {
+	for ; dir != synced && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if err := durable.SyncDirToDrive(dir); err != nil {
 			return err
 		}
-		if dir == synced || dir == filepath.Dir(dir) {
-			return nil
-		}
 	}
+	return durable.SyncDir(dir)
 }
 
 func (o *dirOutput) Abort() error { return o.staging.remove() }

@@ -92,7 +92,10 @@ func (s *staging) mergeLateFiles(old string, fresh bool) error {
 	if err := m.apply(); err != nil {
 		return err
 	}
-	return s.markMerged(old)
+	if fresh { // the publisher flushes the drive next, with the output's name
+		return s.markMerged(old, durable.SyncDirToDrive)
+	}
+	return s.markMerged(old, durable.SyncDir)
 }
 
 func (s *staging) findLateFiles(old string) (*merge, error) {
@@ -135,10 +138,10 @@ func guessLinked(old string, now snapshot) (snapshot, error) {
 	return linked, err
 }
 
-func (s *staging) markMerged(old string) error {
+func (s *staging) markMerged(old string, sync func(dir string) error) error {
 	err := vfs.Rename(s.snapshotPath(linkedName, old), s.snapshotPath(mergedName, old), vfs.Replace)
 	if err == nil {
-		err = durable.SyncDir(s.dir)
+		err = sync(s.dir)
 	}
 	if isMissing(err) {
 		return nil
@@ -220,7 +223,7 @@ func (s *staging) rescue(old string) error {
 	}
 	current, _, err := lockDir(s.output)
 	if isMissing(err) {
-		return s.markMerged(old)
+		return s.markMerged(old, durable.SyncDir)
 	} else if err != nil {
 		return err
 	}
@@ -228,7 +231,7 @@ func (s *staging) rescue(old string) error {
 	if appended, err := s.isAppendedTo(current); err != nil {
 		return err
 	} else if !appended {
-		return s.markMerged(old)
+		return s.markMerged(old, durable.SyncDir)
 	}
 	return s.mergeLateFiles(old, false)
 }

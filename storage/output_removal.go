@@ -128,7 +128,7 @@ func unlinkParts(root string, linked snapshot, names []string) (snapshot, error)
 		if err == nil {
 			removed[dir] = fileID{}
 		} else if errors.Is(err, fs.ErrExist) { // it has other files
-			err = durable.SyncDir(filepath.Join(root, dir))
+			err = durable.SyncDirToDrive(filepath.Join(root, dir))
 		}
 		if err != nil {
 			return nil, err

@@ -308,7 +308,7 @@ func linkSubdirectory(from, to string, trial linkSample) error {
 	if err := linkDirectory(from, to, trial); err != nil || trial != nil {
 		return err
 	}
-	return durable.SyncDir(to)
+	return durable.SyncDirToDrive(to)
 }
 
 func copyPermissions(from, to string) error {

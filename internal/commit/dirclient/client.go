@@ -8,6 +8,7 @@
 //  1. A file gets its name only when it is complete and synced: by a link if the name is free, and otherwise by a
 //     rename. Only one conditional write or rename has its turn at a time: see turn.go.
 //  2. What a method reports is durable. So reads sync directories too: the writer may have died before its own sync.
+//     On macOS, only Stat and conditional writes flush the drive.
 //  3. A name is looked up only after its directories were opened and revalidated, so that no cache answers.
 //  4. Any process may remove an empty directory, a draft or a turn at any time. Whoever needed it starts again.
 package dirclient

@@ -41,18 +41,23 @@ func (c *Client) refresh(dir string) error {
 }
 
 // sync makes the names in dir durable, and those that lead to it from the root.
-func (c *Client) sync(dir string) error {
-	for _, dir := range slices.Backward(c.chain(dir)) {
-		if err := syncDir(dir); err != nil {
+func (c *Client) sync(dir string) error { return c.syncWith(dir, durable.SyncDir) }
+
+// syncToDrive is sync for the requests that a job makes for each part. The next call of sync flushes the drive.
+func (c *Client) syncToDrive(dir string) error { return c.syncWith(dir, durable.SyncDirToDrive) }
+
+func (c *Client) syncWith(dir string, syncRoot func(string) error) error {
+	for _, dir := range slices.Backward(c.chain(dir)[1:]) {
+		if err := syncDir(dir, durable.SyncDirToDrive); err != nil {
 			return err
 		}
 	}
-	return nil
+	return syncDir(c.root, syncRoot)
 }
 
 // syncDir accepts a directory that is gone, because the sync of its parent covers that, and a read-only mount.
-func syncDir(dir string) error {
-	err := durable.SyncDir(dir)
+func syncDir(dir string, sync func(string) error) error {
+	err := sync(dir)
 	if isGone(err) || isMissing(err) || errors.Is(err, syscall.EROFS) {
 		return nil
 	}
@@ -100,7 +105,7 @@ func (c *Client) tidy() {
 	if made && vfs.Rmdir(c.root) == nil {
 		changed = filepath.Dir(c.root)
 	}
-	syncDir(changed) //nolint:errcheck // see above
+	syncDir(changed, durable.SyncDir) //nolint:errcheck // see above
 }
 
 // removeEmpty removes a tree of directories. It stops at the first one with a file, so while a job has its reservation,

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"fletch/internal/files/manifest"
+	"fletch/internal/sys/durable"
 	"fletch/internal/sys/vfs"
 	"fletch/storage/object"
 )
@@ -61,7 +62,7 @@ func (c *Client) list(ctx context.Context, found []object.Object, key, start str
 			return nil, err
 		}
 	}
-	return found, syncDir(c.path(key))
+	return found, syncDir(c.path(key), durable.SyncDirToDrive)
 }
 
 // appendFile appends an entry of a directory, unless it has been removed.

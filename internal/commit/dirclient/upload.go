@@ -77,10 +77,10 @@ func (c *Client) create(key string) (*upload, error) {
 func (u *upload) Upload() string { return u.id }
 
 func (u *upload) Finish() error {
-	if err := errors.Join(u.Sync(), u.Close()); err != nil {
+	if err := errors.Join(vfs.SyncToDrive(u.File), u.Close()); err != nil {
 		return err
 	}
-	return u.client.sync(filepath.Dir(u.Name()))
+	return u.client.syncToDrive(filepath.Dir(u.Name()))
 }
 
 func (u *upload) Close() error {

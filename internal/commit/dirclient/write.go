@@ -20,7 +20,7 @@ const draftKey = "draft"
 // Put implements object.Client.
 func (c *Client) Put(ctx context.Context, key string, content []byte, when object.Condition) (version string, _ error) {
 	err := persist(ctx, func() error {
-		draft, is, err := c.writeDraft(content)
+		draft, is, err := c.writeDraft(content, when)
 		if err != nil {
 			return err
 		}
@@ -48,14 +48,19 @@ func (c *Client) Settle(ctx context.Context) error {
 	})
 }
 
-// writeDraft writes a synced file, whose name need not be durable.
-func (c *Client) writeDraft(content []byte) (path, version string, _ error) {
+// writeDraft writes a synced file, whose name need not be durable. Before a conditional write, such as the commit
+// point, it also flushes the drive.
+func (c *Client) writeDraft(content []byte, when object.Condition) (path, version string, _ error) {
 	f, err := c.create(draftKey)
 	if err != nil {
 		return "", "", err
 	}
+	sync := vfs.File.Sync
+	if when == (object.Condition{}) {
+		sync = vfs.SyncToDrive
+	}
 	if _, err = f.Write(content); err == nil {
-		err = f.Sync()
+		err = sync(f.File)
 	}
 	if err == nil {
 		_, version, err = describe(f)
@@ -72,14 +77,16 @@ func (c *Client) writeDraft(content []byte) (path, version string, _ error) {
 // Both end in object.ErrChanged, as Client.Put allows, or in a second write of the same content.
 func (c *Client) install(ctx context.Context, file, key string, when object.Condition) error {
 	path, err := c.path(key), fs.ErrExist
+	sync := c.sync
 	if when == (object.Condition{}) { // most keys are new, and need no turn
+		sync = c.syncToDrive
 		err = c.linkFree(file, path)
 	}
 	if errors.Is(err, fs.ErrExist) {
 		err = c.inTurn(ctx, func(turn string) error { return c.installFrom(turn, file, key, when) })
 	}
 	if object.Ignore(err, object.ErrChanged) == nil {
-		if err := c.sync(filepath.Dir(path)); err != nil {
+		if err := sync(filepath.Dir(path)); err != nil {
 			return err
 		}
 	}
@@ -209,5 +216,5 @@ func (c *Client) remove(dir string, paths ...string) error {
 		}
 	}
 	c.prune(dir)
-	return c.sync(dir)
+	return c.syncToDrive(dir)
 }

@@ -17,7 +17,8 @@ func (f Folder) Make(ctx context.Context) error {
 	return err
 }
 
-// CreateDurable is Create for a file that is durable after its Commit, and whose upload ends with the context.
+// CreateDurable is Create for a file that is durable after its Commit and a later Put or Swap on the same drive, and
+// whose upload ends with the context.
 func (f Folder) CreateDurable(ctx context.Context, name string) (storage.FolderFile, error) {
 	file, err := f.Create(name)
 	switch file := file.(type) {
@@ -40,7 +41,7 @@ type durableFile struct {
 }
 
 func (f durableFile) Commit() error {
-	return errors.Join(f.Sync(), f.diskFile.Commit(), durable.SyncDir(f.dir))
+	return errors.Join(f.Sync(), f.diskFile.Commit(), durable.SyncDirToDrive(f.dir))
 }
 
 // Abandon removes the unfinished uploads of files whose names have a prefix.

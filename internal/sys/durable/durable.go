@@ -72,7 +72,12 @@ func Write(path string, value any) error {
 
 // SyncDir makes the names in a directory durable, if that is possible. Some file systems can't sync directories, and a
 // directory that may be written but not read can't be opened.
-func SyncDir(path string) error {
+func SyncDir(path string) error { return syncDir(path, vfs.File.Sync) }
+
+// SyncDirToDrive is SyncDir with vfs.SyncToDrive.
+func SyncDirToDrive(path string) error { return syncDir(path, vfs.SyncToDrive) }
+
+func syncDir(path string, sync func(vfs.File) error) error {
 	d, err := vfs.Open(path)
 	if errors.Is(err, fs.ErrPermission) {
 		return nil
@@ -80,7 +85,7 @@ func SyncDir(path string) error {
 	if err != nil {
 		return err
 	}
-	err = d.Sync()
+	err = sync(d)
 	if errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) {
 		err = nil
 	}

@@ -2,6 +2,7 @@ package platform
 
 import (
 	"errors"
+	"os"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -21,6 +22,16 @@ const (
 // RenameAt is renameat with a flag.
 func RenameAt(fromDir int, from string, toDir int, to string, flag uint32) error {
 	return unix.RenameatxNp(fromDir, from, toDir, to, flag)
+}
+
+// SyncToDrive writes a file to its drive, which may keep it in its cache. File.Sync would also flush that cache, with
+// F_FULLFSYNC.
+func SyncToDrive(f *os.File) error {
+	for {
+		if err := unix.Fsync(int(f.Fd())); !errors.Is(err, unix.EINTR) {
+			return os.NewSyscallError("fsync "+f.Name(), err)
+		}
+	}
 }
 
 // ChangeTime returns the field with the time of the last change to an inode.

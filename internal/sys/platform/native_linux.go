@@ -1,6 +1,7 @@
 package platform
 
 import (
+	"os"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -20,6 +21,9 @@ const (
 func RenameAt(fromDir int, from string, toDir int, to string, flag uint32) error {
 	return unix.Renameat2(fromDir, from, toDir, to, uint(flag))
 }
+
+// SyncToDrive writes a file to its drive, which may keep it in its cache. Linux has only the call that flushes that too.
+func SyncToDrive(f *os.File) error { return f.Sync() }
 
 // ChangeTime returns the field with the time of the last change to an inode.
 func ChangeTime(s *syscall.Stat_t) *syscall.Timespec { return &s.Ctim }

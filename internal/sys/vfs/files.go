@@ -40,6 +40,15 @@ func WriteFile(path string, content []byte, perm fs.FileMode) error {
 	return errors.Join(err, f.Close())
 }
 
+// SyncToDrive is File.Sync, but the file is durable only after a later File.Sync of any file on the same drive. On
+// macOS, each File.Sync flushes the drive's whole cache, so one must serve many files.
+func SyncToDrive(f File) error {
+	if f, ok := f.(interface{ SyncToDrive() error }); ok {
+		return f.SyncToDrive()
+	}
+	return f.Sync()
+}
+
 // ReadDir is like os.ReadDir.
 func ReadDir(path string) ([]fs.DirEntry, error) {
 	// Without O_NONBLOCK, package os spends four system calls on setting and clearing that flag.

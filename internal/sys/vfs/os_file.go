@@ -41,6 +41,9 @@ func (f OSFile) StablePath() string {
 	return fmt.Sprint(byDescriptor, f.Fd())
 }
 
+// SyncToDrive is for the function of that name.
+func (f OSFile) SyncToDrive() error { return platform.SyncToDrive(f.File) }
+
 // TryLock implements File.
 func (f OSFile) TryLock() (bool, error) { return flock.Try(f.File) }
 
