@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/internal/files/manifest"
+	"fletch/internal/sys/audience"
 	"fletch/internal/sys/vfs"
 )
 
@@ -40,8 +41,10 @@ type localFolderFile struct {
 	folder localFolder
 }
 
-func (f localFolder) Create(name string) (FolderFile, error) {
-	file, err := vfs.OpenFile(f.path(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
+func (f localFolder) Create(name string) (FolderFile, error) { return f.create(name, nil) }
+
+func (f localFolder) create(name string, models []string) (FolderFile, error) {
+	file, err := audience.Create(f.path(name), os.O_WRONLY, models)
 	if err != nil {
 		return nil, f.explain(err)
 	}

@@ -6,17 +6,18 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"fletch/internal/sys/audience"
 	"fletch/internal/sys/vfs"
 )
 
 // diskFile is a PartFile in a file system.
 type diskFile struct{ vfs.File }
 
-// createFunc makes a new file. An existing one is an error.
-type createFunc func(path string) (PartFile, error)
+// createFunc makes a new file. An existing one is an error. models are those of audience.Create.
+type createFunc func(path string, models ...string) (PartFile, error)
 
-func createFile(path string) (PartFile, error) {
-	f, err := vfs.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o666)
+func createFile(path string, models ...string) (PartFile, error) {
+	f, err := audience.Create(path, os.O_WRONLY, models)
 	if err != nil {
 		return nil, err
 	}

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/fault"
+	"fletch/internal/sys/audience"
 	"fletch/internal/sys/durable"
 	"fletch/internal/sys/vfs"
 )
@@ -162,7 +163,7 @@ func (f localFolder) Get(_ context.Context, file Info) (content []byte, err erro
 // rename, because callers act on the file's existence: they delete what it replaces, or commit. A crash leaves the old file or the new one,
 // and perhaps an unfinished file, which List never yields.
 func (f localFolder) Put(_ context.Context, name string, content []byte) error {
-	return f.put(unfinishedPrefix+rand.Text(), name, content, func() error { return nil })
+	return f.put(unfinishedPrefix+rand.Text(), name, content, nil, func() error { return nil })
 }
 
 // PutIf is Put with a condition, or Delete if the content is nil. It changes nothing if check fails, or if another PutIf has changed the file
@@ -172,6 +173,10 @@ func (f localFolder) Put(_ context.Context, name string, content []byte) error {
 // all other calls, and only then checks. Of two calls, either one sees what the other has done, or one has lost its file. Calls that overlap
 // may both fail, with an error that matches fs.ErrNotExist.
 func (f localFolder) PutIf(_ context.Context, name string, content []byte, check func() error) error {
+	return f.putIf(name, content, nil, check)
+}
+
+func (f localFolder) putIf(name string, content []byte, models []string, check func() error) error {
 	prefix := unfinishedPrefix + name + "."
 	own := prefix + rand.Text()
 	ready := func() error {
@@ -181,7 +186,7 @@ func (f localFolder) PutIf(_ context.Context, name string, content []byte, check
 		return check()
 	}
 	if content != nil {
-		return f.put(own, name, content, ready)
+		return f.put(own, name, content, models, ready)
 	}
 	if err := vfs.Mkdir(f.path(own), 0o777); err != nil { // a directory, into which the file is moved
 		return f.explain(err)
@@ -207,9 +212,9 @@ func (f localFolder) removeUnfinished(prefix, except string) error {
 	return f.explain(err)
 }
 
-// put writes a file under the name unfinished, and renames it unless ready fails.
-func (f localFolder) put(unfinished, name string, content []byte, ready func() error) error {
-	opened, err := vfs.OpenFile(f.path(unfinished), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
+// put writes a file under the name unfinished, and renames it unless ready fails. models are those of audience.Create.
+func (f localFolder) put(unfinished, name string, content []byte, models []string, ready func() error) error {
+	opened, err := audience.Create(f.path(unfinished), os.O_WRONLY, models)
 	if err != nil {
 		return f.explain(err)
 	}

@@ -217,7 +217,11 @@ func (o *dirOutput) createPart(attempt string, partition int, create createFunc)
 		return nil, err
 	}
 	name := partName(attempt, partition)
-	file, err := create(filepath.Join(o.staging.dir, name))
+	var models []string
+	if strings.HasSuffix(attempt, manifest.QuarantineMark) {
+		models = o.loc.OtherOutputs
+	}
+	file, err := create(filepath.Join(o.staging.dir, name), models...)
 	if err != nil {
 		return nil, fmt.Errorf("output %s: begin a part: %w", o.path, err)
 	}
@@ -452,9 +456,9 @@ func (o *dirOutput) assemble(ready string, m manifest.Manifest, parts, quarantin
 }
 
 // writeAtomically writes a file next to the directory that becomes the output, and then moves it there. So the directory
-// never contains an incomplete file.
-func (o *dirOutput) writeAtomically(path string, write func(io.Writer) error) error {
-	f, err := createFile(filepath.Join(o.staging.dir, "new-"+randomHex()))
+// never contains an incomplete file. The file is no more readable than its sources.
+func (o *dirOutput) writeAtomically(path string, write func(io.Writer) error, sources ...string) error {
+	f, err := createFile(filepath.Join(o.staging.dir, "new-"+randomHex()), sources...)
 	if err != nil {
 		return err
 	}

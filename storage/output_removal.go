@@ -156,7 +156,7 @@ func (o *dirOutput) removeQuarantined(r plan.Removal, link string) error {
 	case left.Size() == 0:
 		return vfs.Remove(link)
 	case left.Size() < info.Size():
-		return o.writeAtomically(link, left.Copy)
+		return o.writeAtomically(link, left.Copy, link)
 	}
 	return nil
 }

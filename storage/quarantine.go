@@ -41,6 +41,10 @@ func (o *dirOutput) ReadQuarantine(_ context.Context, w io.Writer, p plan.Part) 
 // writeQuarantine writes the parts of the quarantine into one file. The parts remain until the staging directory is
 // removed, so this may be repeated.
 func (o *dirOutput) writeQuarantine(path string, parts []plan.Part) error {
+	var sources []string
+	for _, p := range parts {
+		sources = append(sources, filepath.Join(o.staging.dir, p.Name))
+	}
 	return o.writeAtomically(path, func(w io.Writer) error {
 		for _, p := range parts {
 			if err := o.ReadQuarantine(context.Background(), w, p); err != nil {
@@ -48,7 +52,7 @@ func (o *dirOutput) writeQuarantine(path string, parts []plan.Part) error {
 			}
 		}
 		return nil
-	})
+	}, sources...)
 }
 
 // previousQuarantine returns the quarantine that a directory has, as a part in the staging directory, or nothing.

@@ -200,8 +200,8 @@ func (o *adoptedOutput) Publish(parts []plan.Part, quarantine ...plan.Part) erro
 // for its parts, so a lost name would fail the job. In one process, the job ends with the machine, and the name needs no sync.
 type durableFile struct{ PartFile }
 
-func createDurableFile(path string) (PartFile, error) {
-	file, err := createFile(path)
+func createDurableFile(path string, models ...string) (PartFile, error) {
+	file, err := createFile(path, models...)
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,8 @@ import (
 type SavedSpec struct {
 	// The results are in Root/Name/Version. Root is a path or the URL of an object store.
 	Root, Name, Version string
+	// Outputs are those of plan.Graph.Outputs. New results are no more readable than these.
+	Outputs []string
 	// Schema is that of a result. It begins with the key, a string of 32 lower-case hexadecimal digits, and the
 	// time.Time of the call.
 	Schema *arrow.Schema

@@ -36,6 +36,31 @@ type Location struct {
 	Inputs string `json:"-"`
 	// Lease is the term of the reservation, which the caller renews. If it is zero, the reservation does not expire.
 	Lease time.Duration `json:"-"`
+	// OtherOutputs are the paths of the job's other outputs on a file system. Quarantined records may belong in any of
+	// them, so they are no more readable than these.
+	OtherOutputs []string `json:"-"`
+}
+
+// Outputs returns the absolute path of each sink, or an empty string if it is not on a file system.
+func (g *Graph) Outputs() (paths []string) {
+	for _, n := range g.Sinks() {
+		paths = append(paths, n.outputPath())
+	}
+	return paths
+}
+
+func (n *Node) outputPath() string {
+	if (n.WritesFiles() || n.WritesTable()) && strings.HasPrefix(n.Sink.Path, "/") {
+		return n.Sink.Path
+	}
+	return ""
+}
+
+// LocationOf returns the location of a sink, with its OtherOutputs.
+func (g *Graph) LocationOf(sink *Node) Location {
+	to := *sink.Sink
+	to.OtherOutputs = slices.DeleteFunc(g.Outputs(), func(path string) bool { return path == "" || path == to.Path })
+	return to
 }
 
 // Lists reports whether the attempts write lists of files in place of single files: see Part.

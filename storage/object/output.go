@@ -88,14 +88,11 @@ func (o *output) IgnoresConditions(ctx context.Context) (bool, error) {
 
 // Create implements storage.Output.
 func (o *output) Create(attempt string, partition int) (*storage.PartWriter, error) {
-	if strings.HasSuffix(attempt, quarantineMark) {
+	if strings.HasSuffix(attempt, manifest.QuarantineMark) {
 		return o.CreateList(attempt, partition)
 	}
 	return o.create(stagedName(attempt, partition), partName(attempt, partition, o.loc.Suffix), partition, false)
 }
-
-// quarantineMark ends the name of an attempt that writes quarantined records.
-const quarantineMark = "-quarantine"
 
 // CreateIn implements storage.StoreOutput. The number comes first in the part's name, so that the names sort in the order of the files. The list of
 // the files is committed after them.

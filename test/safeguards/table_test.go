@@ -162,7 +162,7 @@ var table = []file{
 		{"fsync of a part", `err = «w.file.Sync()»`, "nil", "TestOutputIsSyncedStepByStep TestLocalOutputIsSynced TestPartOnFailingDisk"},
 	}},
 	{"storage/folder.go", []safeguard{
-		{"fsync of saved results", `err = «file.Sync()»`, "nil", "worker/internal/saved.TestIsSynced"},
+		{"fsync of saved results", `err = «opened.Sync()»`, "nil", "worker/internal/saved.TestIsSynced"},
 		{"fsync of their name", `return f.explain(«f.sync()»)`, "nil", "worker/internal/saved.TestIsSynced"},
 		{"fsync of their directories", `if err = «durable.SyncDir(filepath.Dir(dir))»; errors.Is`, "nil", "worker/internal/saved.TestIsSynced"},
 	}},
@@ -284,7 +284,7 @@ var table = []file{
 		{"fsync of an identity, a term or a vote", `err = «f.Sync()»`, "nil",
 			"TestIsSynced master/replica.TestIdentityIsSynced master/replica.TestLogIsSynced worker.TestIdentityIsSynced"},
 		{"fsync of its name", `return «SyncDir(filepath.Dir(path))»`, "nil", "TestIsSynced"},
-		{"fsync of a directory", `err = «d.Sync()»`, "nil", "TestIsSynced storage.TestOutputIsSyncedStepByStep"},
+		{"fsync of a directory", `err = «sync(d)»`, "nil", "TestIsSynced storage.TestOutputIsSyncedStepByStep"},
 	}},
 	{"master/replica/meta.go", []safeguard{
 		{"a log whose list of files is gone", `return m.Log, «mustBeNew(dir)»`, "nil", "TestMissingMeta"},

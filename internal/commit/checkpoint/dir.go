@@ -46,7 +46,7 @@ type Dir struct{ folder storage.Folder }
 // Open returns the directory of a graph that has one. It does not make it.
 func Open(ctx context.Context, g *plan.Graph) (Dir, error) {
 	folder, err := storage.FolderAt(ctx, g.Checkpoints.Dir)
-	return Dir{folder}, err
+	return Dir{storage.NoMoreReadable(folder, g.Outputs())}, err
 }
 
 // damaged returns the error for a file that is not as it was written.

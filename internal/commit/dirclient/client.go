@@ -35,7 +35,9 @@ import (
 
 func init() {
 	storage.RegisterManifestOutputs(func(jobID, path string, loc plan.Location) storage.ManifestOutput {
-		return object.InDirectory(New(path), path, jobID, loc)
+		c := New(path)
+		c.otherOutputs = loc.OtherOutputs
+		return object.InDirectory(c, path, jobID, loc)
 	})
 }
 
@@ -45,6 +47,8 @@ type Client struct {
 	staging string // has the next two
 	uploads string
 	turns   string
+
+	otherOutputs []string // as in plan.Location
 
 	spellings vfs.Spellings // of the directories of completed uploads
 	mountFits atomic.Bool   // see checkMount

@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"strings"
 
+	"fletch/internal/files/manifest"
+	"fletch/internal/sys/audience"
 	"fletch/internal/sys/vfs"
 	"fletch/storage/object"
 	"fletch/storage/object/retry"
@@ -49,7 +51,7 @@ type upload struct {
 func (c *Client) Stream(ctx context.Context, key string) (object.Stream, error) {
 	var u *upload
 	err := persist(ctx, func() (err error) {
-		u, err = c.create(key)
+		u, err = c.create(key, c.modelsOf(key))
 		return err
 	})
 	if err != nil {
@@ -58,7 +60,15 @@ func (c *Client) Stream(ctx context.Context, key string) (object.Stream, error) 
 	return u, nil
 }
 
-func (c *Client) create(key string) (*upload, error) {
+// modelsOf returns the files and directories that limit who may read the file with a key.
+func (c *Client) modelsOf(key string) []string {
+	if !manifest.HoldsQuarantine(key) {
+		return nil
+	}
+	return append([]string{c.path(manifest.QuarantineName)}, c.otherOutputs...)
+}
+
+func (c *Client) create(key string, models []string) (*upload, error) {
 	id := newID()
 	path, err := c.uploadPath(key, id)
 	if err == nil {
@@ -67,7 +77,7 @@ func (c *Client) create(key string) (*upload, error) {
 	if err != nil {
 		return nil, err
 	}
-	f, err := vfs.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_RDWR, 0o666)
+	f, err := audience.Create(path, os.O_RDWR, models)
 	if err != nil {
 		return nil, err
 	}

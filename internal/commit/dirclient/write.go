@@ -20,7 +20,7 @@ const draftKey = "draft"
 // Put implements object.Client.
 func (c *Client) Put(ctx context.Context, key string, content []byte, when object.Condition) (version string, _ error) {
 	err := persist(ctx, func() error {
-		draft, is, err := c.writeDraft(content, when)
+		draft, is, err := c.writeDraft(key, content, when)
 		if err != nil {
 			return err
 		}
@@ -50,8 +50,8 @@ func (c *Client) Settle(ctx context.Context) error {
 
 // writeDraft writes a synced file, whose name need not be durable. Before a conditional write, such as the commit
 // point, it also flushes the drive.
-func (c *Client) writeDraft(content []byte, when object.Condition) (path, version string, _ error) {
-	f, err := c.create(draftKey)
+func (c *Client) writeDraft(key string, content []byte, when object.Condition) (path, version string, _ error) {
+	f, err := c.create(draftKey, c.modelsOf(key))
 	if err != nil {
 		return "", "", err
 	}

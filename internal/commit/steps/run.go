@@ -75,6 +75,7 @@ func (j *Job) openRecord(ctx context.Context) (*runs.Record, error) {
 	if err != nil {
 		return nil, j.unlessOptional(err)
 	}
+	folder.Folder = storage.NoMoreReadable(folder.Folder, g.Outputs())
 	return &runs.Record{Store: folder, Graph: g, Job: j.ID}, nil
 }
 

@@ -79,7 +79,7 @@ func (r *run) sinkAs(n *plan.Node, id string, to plan.Location) Sink {
 
 // location returns a sink's location with what the job stores there besides its parts.
 func (r *run) location(n *plan.Node) plan.Location {
-	to := *n.Sink
+	to := r.Graph.LocationOf(n)
 	to.Consumes, to.Update = consumed.Rebase(r.Graph.Consumes(), r.Bases[n.ID]), r.Updates[n.ID]
 	to.Inputs = string(r.inputs)
 	if r.Graph.Run != nil {

@@ -32,6 +32,16 @@ const (
 	ReplacesName = "replaces"
 )
 
+// QuarantineMark ends the name of an attempt that writes quarantined records.
+const QuarantineMark = "-quarantine"
+
+// quarantineForm matches the names in an output of the quarantine, of its next version, and of an attempt's lines.
+var quarantineForm = regexp.MustCompile(
+	`^(` + QuarantineName + `|` + StagingName + `/[^/]+/(quarantine-[0-9a-f]+|[^/]+` + QuarantineMark + `\.[0-9]+))$`)
+
+// HoldsQuarantine reports whether a name in an output is that of a file with quarantined records.
+func HoldsQuarantine(name string) bool { return quarantineForm.MatchString(path.Clean(name)) }
+
 // ReservationBeginning is how the text of every reservation begins.
 const ReservationBeginning = `{"job":`
 

@@ -44,19 +44,38 @@ func Revalidate(fd uintptr) {
 // Mounts reads the table in /proc.
 func Mounts(proc Proc) ([]byte, error) { return proc.ReadFile("/proc/self/mounts") }
 
-// CopyAccessLists copies the directory's own list, and the one for new files in it.
+const accessName, defaultName = "system.posix_acl_access", "system.posix_acl_default"
+
+// AccessList returns the extended attribute with the list.
+func AccessList(path string) string { return attribute(path, accessName) }
+
+// SetAccessList sets or removes that attribute.
+func SetAccessList(path, list string) error { return setAttribute(path, accessName, list) }
+
+// CopyAccessLists copies the directory's own list, and the one for new files in it. It removes those that the new
+// directory has only inherited.
 func CopyAccessLists(from, to string) error {
-	for _, name := range []string{"system.posix_acl_access", "system.posix_acl_default"} {
-		list := make([]byte, 64<<10)
-		n, err := unix.Getxattr(from, name, list)
-		if err != nil { // there is none
-			continue
-		}
-		if err := unix.Setxattr(to, name, list[:n], 0); err != nil {
-			return err
-		}
+	return errors.Join(SetAccessList(to, AccessList(from)), setAttribute(to, defaultName, attribute(from, defaultName)))
+}
+
+// attribute returns an empty string if there is none.
+func attribute(path, name string) string {
+	value := make([]byte, 64<<10)
+	n, err := unix.Getxattr(path, name, value)
+	if err != nil {
+		return ""
 	}
-	return nil
+	return string(value[:n])
+}
+
+func setAttribute(path, name, value string) error {
+	switch value {
+	case attribute(path, name):
+		return nil
+	case "":
+		return unix.Removexattr(path, name)
+	}
+	return unix.Setxattr(path, name, []byte(value), 0)
 }
 
 // HasMarks is true, because the locks of fcntl are independent of those of flock.

@@ -33,6 +33,12 @@ func Revalidate(uintptr) {}
 // Mounts returns the table of mounted file systems, in the format of fstab.
 func Mounts(Proc) ([]byte, error) { return nil, errors.ErrUnsupported }
 
+// AccessList returns a file's access control list, if it has one of POSIX's. Otherwise it returns an empty string.
+func AccessList(string) string { return "" }
+
+// SetAccessList gives a file a result of AccessList.
+func SetAccessList(_, _ string) error { return nil }
+
 // CopyAccessLists gives a directory the access control lists of another one, if the system has POSIX's lists.
 func CopyAccessLists(_, _ string) error { return nil }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -34,11 +35,14 @@ func (s *Store) startLoad(ctx context.Context, p segment) *load {
 	return l
 }
 
-// finishLoad waits for the batches of a segment. There are none if it is gone or damaged.
+// finishLoad waits for the batches of a segment. There are none if it is gone, private or damaged.
 func (s *Store) finishLoad(ctx context.Context, l *load) ([]arrow.Record, error) {
 	<-l.done
 	switch {
 	case errors.Is(l.err, storage.ErrGone):
+		return nil, nil
+	case errors.Is(l.err, fs.ErrPermission):
+		s.cfg.Warn(fmt.Sprintf("this user may not read some results in %s, so their calls are made again", s.folder))
 		return nil, nil
 	case l.damage != nil:
 		text := fmt.Sprintf("the saved results in %s/%s are damaged (%v), so their calls are made again", s.folder, l.name(), l.damage)

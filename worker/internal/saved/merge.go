@@ -2,9 +2,12 @@ package saved
 
 import (
 	"context"
+	"path/filepath"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/storage"
 )
 
 // isSmall reports whether so many bytes are worth merging with more.
@@ -45,7 +48,7 @@ func (s *Store) merge(ctx context.Context, segments []segment) ([]segment, error
 		loads = append(loads, s.startLoad(ctx, p))
 	}
 	var batches []arrow.Record
-	var names []string
+	var names, paths []string
 	level := 0
 	for _, l := range loads {
 		found, err := s.finishLoad(ctx, l)
@@ -54,12 +57,15 @@ func (s *Store) merge(ctx context.Context, segments []segment) ([]segment, error
 		}
 		if len(found) > 0 {
 			batches, names, level = append(batches, found...), append(names, l.name()), max(level, l.level+1)
+			paths = append(paths, filepath.Join(s.folder.String(), l.name()))
 		}
 	}
 	if len(names) < 2 {
 		return nil, nil
 	}
-	merged, err := s.write(ctx, level, batches...)
+	merging := *s // the segments may be those of jobs with other outputs
+	merging.folder = storage.NoMoreReadable(s.folder, paths)
+	merged, err := merging.write(ctx, level, batches...)
 	if err != nil {
 		return nil, err
 	}

@@ -58,6 +58,7 @@ func Open(ctx context.Context, cfg exec.SavedSpec) (*Store, error) {
 	var err error
 	if s.folder, err = storage.OpenFolder(ctx, cfg.Root, cfg.Name+"/"+cfg.Version); err == nil {
 		err = s.probe(ctx)
+		s.folder = storage.NoMoreReadable(s.folder, cfg.Outputs)
 	}
 	if err == nil {
 		err = s.agreeOnAge(ctx)
