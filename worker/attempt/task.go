@@ -31,7 +31,7 @@ func (a *attempt) newTask(r *run, search *exec.Failures) *exec.Task {
 		FewParts:     j.FewParts,
 		Limits:       j.Limits,
 		Ledger:       &j.Ledger,
-		OpenSaved:    openSaved,
+		OpenSaved:    j.openSaved,
 
 		// The task's place in the plan.
 		Ordinal:          spec.Task.Index,
@@ -103,7 +103,8 @@ func (j *Job) partitions(exchange int) int {
 }
 
 // openSaved opens saved results for the operators, because the engine knows no storage.
-func openSaved(ctx context.Context, spec exec.SavedSpec) (exec.SavedStore, error) {
+func (j *Job) openSaved(ctx context.Context, spec exec.SavedSpec) (exec.SavedStore, error) {
+	spec.Outputs = j.Graph.Outputs()
 	store, err := saved.Open(ctx, spec)
 	if err != nil {
 		return nil, err

@@ -90,7 +90,7 @@ func (d *description) outputs() (map[int]storage.Output, error) {
 		if !n.WritesFiles() || !d.graph.Commits(i) {
 			continue
 		}
-		o, err := storage.JoinOutput(storage.OutputID(d.id, n.ID), *n.Sink)
+		o, err := storage.JoinOutput(storage.OutputID(d.id, n.ID), d.graph.LocationOf(n))
 		if err != nil {
 			return nil, fmt.Errorf("%v: %w", n, err)
 		}
