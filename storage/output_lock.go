@@ -26,6 +26,8 @@ import (
 //  3. A job that stays announced until its lease expires is taken over. Its exchange fails, because its staging directory is gone.
 //  4. The publishers of one job do not wait for each other beyond lockWait. Each fences the others just before its exchange.
 //
+// Where locks may be local to a machine, the holder of the lock looks for announced jobs too.
+//
 // macOS has no marks. output_marks.go stands in for them.
 const (
 	// lockWait is how long a process waits for the lock of an output before it looks who may hold it.
@@ -59,7 +61,7 @@ func (o *dirOutput) takeTurn() (previous vfs.File, ready string, err error) {
 			err = o.staging.markBypass(previous, old)
 		}
 		var rivals []*staging
-		if err == nil && !locked {
+		if err == nil && (!locked || vfs.MountOf(o.path).MayLockLocally()) {
 			rivals, err = o.rivals()
 		}
 		if len(rivals) == 0 && err == nil && (!locked || !previous.Marked()) {

@@ -14,6 +14,7 @@ import (
 	"fletch/fault"
 	"fletch/fault/faulttest"
 	"fletch/internal/plan"
+	"fletch/internal/sys/platform"
 	"fletch/internal/sys/vfs"
 )
 
@@ -84,6 +85,36 @@ func TestFrozenJobIsTakenOver(t *testing.T) {
 			wantRuns(t, path, "old", "next", "last")
 		})
 	}
+}
+
+// One job stalls just before its exchange, and its lock does not keep out a job on another machine.
+func TestAppendsWithLocalLocks(t *testing.T) {
+	_, err := platform.Mounts(vfs.Proc{})
+	knowsMounts, system := err == nil, mountedAs(t, "fuse.other rw")
+	withOutput(t, func(t *testing.T, path string) {
+		use(t, system)
+		frozen, parts := beginRun(t, path, "frozen", nil)
+		var held []vfs.File
+		use(t, hook(system, opLock|opExchange, func(c call) error {
+			if c.file != nil {
+				if c.path == path {
+					held = append(held, c.file)
+				}
+				return c.perform()
+			}
+			defer vfs.Use(system)()
+			if knowsMounts {
+				must(t, held[0].Unlock())
+			}
+			publish(t, "next", namedRun(path, "next"), "next")
+			return c.perform()
+		}))
+		if err := frozen.Publish(parts); !errors.Is(err, ErrNotStaged) {
+			t.Errorf("the frozen job ends with %v", err)
+		}
+		must(t, frozen.Abort())
+		wantRuns(t, path, "old", "next")
+	})
 }
 
 // A slow job keeps its turn as long as it renews its lease, or if it is kept.
