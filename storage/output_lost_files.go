@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"path/filepath"
 	"slices"
 	"time"
@@ -109,38 +110,20 @@ func checkHistoryKept(path string, loc plan.Location) error {
 	if loc.Mode != plan.Append || loc.Consumes != "" { // a job that reads only new files has checked when it listed them
 		return nil
 	}
-	_, err := lstatCurrent(path, filepath.Join(path, manifestName))
-	if !isMissing(err) {
+	if _, err := lstatCurrent(path, filepath.Join(path, manifestName)); !isMissing(err) {
 		return nil
 	}
-	part, err := findPart(path, func(name string) bool {
-		// The protocol of stores checks the parts of attempts itself, because they may be those of a first commit.
-		return manifest.IsSwappedPart(name) || !loc.ByManifest && manifest.IsAttemptPart(name)
-	})
-	if err != nil {
+	files, err := takeSnapshot(path)
+	if err != nil && !isMissing(err) {
 		return fmt.Errorf("output %s: look at what is there: %w", path, err)
 	}
-	if part == "" || !isRemoved(filepath.Join(path, manifestName)) { // another job may have just made the output
-		return nil
-	}
-	return mayNotChange(path, loc.Mode, manifest.Lost(part))
-}
-
-// findPart returns the path of a file in an output whose name is wanted, or an empty string.
-func findPart(dir string, wanted func(name string) bool) (found string, _ error) {
-	entries, err := vfs.ReadDir(dir)
-	if isMissing(err) {
-		return "", nil
-	}
-	for _, e := range entries {
-		if path := filepath.Join(dir, e.Name()); e.IsDir() && isColumnDirectory(path) {
-			found, err = findPart(path, wanted)
-		} else if wanted(e.Name()) {
-			found = path
-		}
-		if found != "" || err != nil {
-			break
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		// The protocol of stores checks the parts of attempts itself, because they may be those of a first commit.
+		base := filepath.Base(name)
+		isOurs := manifest.IsSwappedPart(base) || !loc.ByManifest && manifest.IsAttemptPart(base)
+		if isOurs && isRemoved(filepath.Join(path, manifestName)) { // another job may have just made the output
+			return mayNotChange(path, loc.Mode, manifest.Lost(name))
 		}
 	}
-	return found, err
+	return nil
 }

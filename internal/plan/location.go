@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -41,25 +42,18 @@ type Location struct {
 	OtherOutputs []string `json:"-"`
 }
 
-// Outputs returns the absolute path of each sink, or an empty string if it is not on a file system.
+// Outputs returns the path of each sink. In a submitted job, it is absolute if the sink is on a file system.
 func (g *Graph) Outputs() (paths []string) {
 	for _, n := range g.Sinks() {
-		paths = append(paths, n.outputPath())
+		paths = append(paths, n.Sink.Path)
 	}
 	return paths
-}
-
-func (n *Node) outputPath() string {
-	if (n.WritesFiles() || n.WritesTable()) && strings.HasPrefix(n.Sink.Path, "/") {
-		return n.Sink.Path
-	}
-	return ""
 }
 
 // LocationOf returns the location of a sink, with its OtherOutputs.
 func (g *Graph) LocationOf(sink *Node) Location {
 	to := *sink.Sink
-	to.OtherOutputs = slices.DeleteFunc(g.Outputs(), func(path string) bool { return path == "" || path == to.Path })
+	to.OtherOutputs = slices.DeleteFunc(g.Outputs(), func(path string) bool { return !filepath.IsAbs(path) || path == to.Path })
 	return to
 }
 

@@ -6,9 +6,8 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"regexp"
 	"slices"
-	"strconv"
-	"strings"
 
 	"fletch/fault"
 	"fletch/internal/sys/vfs"
@@ -52,26 +51,15 @@ func cachingOption(m vfs.Mount) string {
 	if m.Type == "fuse.sshfs" { // its options are not shown
 		return "the cache of sshfs"
 	}
-	known := []string{"nocto", "cache=loose", "cache=fscache"} // of NFS, SMB and 9P
-	for _, option := range m.Options {
-		if slices.Contains(known, option) || m.Type == "9p" && cachesNames(option) {
-			return "its mount option " + option
-		}
+	if i := slices.IndexFunc(m.Options, cachingForm.MatchString); i >= 0 {
+		return "its mount option " + m.Options[i]
 	}
 	return ""
 }
 
-// cachesNames recognises the other spellings of 9P's modes. Older kernels show only the mode's name, and those since
-// Linux 6.4 its bits in hexadecimal, with or without 0x.
-func cachesNames(option string) bool {
-	const meta, loose, fscache = 0x02, 0x08, 0x80
-	mode, ok := strings.CutPrefix(option, "cache=")
-	if !ok {
-		return option == "loose" || option == "fscache"
-	}
-	bits, err := strconv.ParseUint(strings.TrimPrefix(mode, "0x"), 16, 32)
-	return err == nil && bits&(meta|loose|fscache) != 0
-}
+// cachingForm matches such options of NFS, SMB and 9P. Since Linux 6.4, 9P shows its mode's bits in hexadecimal, of
+// which 0x02 (metadata), 0x08 (loose) and 0x80 (fscache) hide changes.
+var cachingForm = regexp.MustCompile(`^(nocto|(cache=)?(loose|fscache)|cache=(0x)?([236-9a-f]|8[0-9a-f]))$`)
 
 // probe checks in a turn that a link never replaces a file, and that a rename does.
 func probe(turn string) error {

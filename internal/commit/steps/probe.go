@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 
 	"fletch/internal/files/fileref"
@@ -35,7 +34,7 @@ func (j *Job) StartProbe(ctx context.Context) *Probe {
 		return p
 	}
 	for i, n := range sinks {
-		p.Refuses = p.Refuses || n.WritesTable() || n.WritesFiles() && n.Sink.Mode == plan.Append
+		p.Refuses = p.Refuses || needsConditions(n)
 		p.running.Go(func() {
 			warning, err := j.probe(ctx, n)
 			p.warnings[i] = warning
@@ -47,36 +46,28 @@ func (j *Job) StartProbe(ctx context.Context) *Probe {
 
 // probe probes the store of a sink. It drops the errors that Begin meets too, and explains better.
 func (j *Job) probe(ctx context.Context, n *plan.Node) (warning string, err error) {
-	switch {
-	case n.WritesTable() && j.Program != nil:
+	if n.WritesTable() && j.Program != nil {
 		if check := j.Program[n.ID].In(j.Graph).Steps.CheckConditions; check != nil {
 			err = check(ctx)
 		}
-	case n.WritesFiles() && n.Sink.Mode == plan.Append:
-		unguarded, err := isUnguarded(ctx, *n.Sink)
-		if unguarded {
-			return "", fileref.ErrIgnoresConditions
-		}
-		return "", err // without the answer, a commit could be lost
-	case n.WritesFiles():
-		var unguarded bool
-		if unguarded, err = isUnguarded(ctx, *n.Sink); unguarded {
-			warning = fmt.Sprintf("the store of %s ignores the conditions of writes (If-None-Match, If-Match), so "+
-				"overlapping jobs and retries can lose commits: let only one job at a time write there, and add the "+
-				"option single_writer=true to the URL", n.Sink.Path)
+	} else if n.WritesFiles() {
+		var ignores bool
+		ignores, err = storage.IgnoresConditions(ctx, *n.Sink)
+		if _, options := plan.SplitOptions(n.Sink.Path); ignores && !fileref.HasSingleWriter(options) {
+			err = fileref.ErrIgnoresConditions
 		}
 	}
-	if errors.Is(err, errors.ErrUnsupported) || errors.Is(err, fileref.ErrIgnoresConditions) {
-		return "", err
+	switch isIgnored := errors.Is(err, fileref.ErrIgnoresConditions); {
+	case needsConditions(n) && (isIgnored || n.WritesFiles()), errors.Is(err, errors.ErrUnsupported):
+		return "", err // an append has no second probe, so it also fails if this one has no answer
+	case isIgnored:
+		return fmt.Sprintf("output %s: %v", n.Sink.Path, err), nil
 	}
-	return warning, nil
+	return "", nil
 }
 
-// isUnguarded reports whether neither the store nor the user keeps other jobs from overwriting a commit.
-func isUnguarded(ctx context.Context, loc plan.Location) (bool, error) {
-	ignores, err := storage.IgnoresConditions(ctx, loc)
-	_, options := plan.SplitOptions(loc.Path)
-	return ignores && !fileref.HasSingleWriter(strings.TrimPrefix(options, "?")), err
+func needsConditions(n *plan.Node) bool {
+	return n.WritesTable() || n.WritesFiles() && n.Sink.Mode == plan.Append
 }
 
 // Wait returns warnings for people, or an error if an output can't be committed safely.

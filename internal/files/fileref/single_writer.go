@@ -3,6 +3,7 @@ package fileref
 import (
 	"errors"
 	"net/url"
+	"strings"
 
 	"fletch/fault"
 )
@@ -10,14 +11,14 @@ import (
 // SingleWriter is the option by which a URL declares that only one job at a time writes there.
 const SingleWriter = "single_writer"
 
-// ErrIgnoresConditions refuses an append or a table whose URL lacks the option SingleWriter.
+// ErrIgnoresConditions is the result of probing a store whose URL lacks the option SingleWriter.
 var ErrIgnoresConditions = fault.WithClass(fault.Permanent, errors.New("the store ignores the conditions of writes "+
-	"(If-None-Match, If-Match), so overlapping jobs and retries could lose commits: use a store with conditional "+
+	"(If-None-Match, If-Match), so overlapping jobs and retries can lose commits: use a store with conditional "+
 	"writes or, if only one job at a time writes there, add the option single_writer=true to the URL of the output "+
 	"or its catalog"))
 
 // HasSingleWriter reports whether the options of a store declare a single writer.
 func HasSingleWriter(options string) bool {
-	values, err := url.ParseQuery(options)
+	values, err := url.ParseQuery(strings.TrimPrefix(options, "?"))
 	return err == nil && values.Get(SingleWriter) == "true"
 }

@@ -8,23 +8,31 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"syscall"
 
+	"fletch/internal/sys/platform"
 	"fletch/internal/sys/vfs"
 )
 
 // The permissions of one class of users.
-const (
-	read   fs.FileMode = 4
-	write  fs.FileMode = 2
-	search fs.FileMode = 1
-)
+const read, write, search fs.FileMode = 4, 2, 1
 
-// audience is who may read a file besides its owner.
-type audience struct {
-	limited bool // otherwise the umask alone decides
-	nobody  bool
-	group   group // if it is limited, and not to nobody
+// group is the class of users to which the middle bits of a mode apply.
+type group struct {
+	id         int
+	accessList string
+}
+
+var nobody = group{id: -1}
+
+// groupOf returns the group of a file if that has some permissions, and otherwise nobody.
+func groupOf(path string, info fs.FileInfo, needed fs.FileMode) group {
+	if stat, ok := info.Sys().(*syscall.Stat_t); ok && info.Mode()>>3&needed == needed {
+		return group{int(stat.Gid), platform.AccessList(path)}
+	}
+	return nobody
 }
 
 // Create makes a new file that only those users can read who can read all models. A model is the absolute path of a
@@ -32,30 +40,54 @@ type audience struct {
 // database. The file is then shared only with a group that may write to its directory.
 func Create(path string, flag int, models []string) (vfs.File, error) {
 	flag |= os.O_CREATE | os.O_EXCL
-	switch a := of(filepath.Dir(path), models); {
-	case a.nobody:
-		return vfs.OpenFile(path, flag, 0o600)
-	case a.limited:
-		return createFor(a.group, path, flag)
-	}
-	return vfs.OpenFile(path, flag, 0o666)
-}
-
-// of returns the audience of a file in dir. In doubt, that is nobody.
-func of(dir string, models []string) (a audience) {
-	if len(models) == 0 {
-		return a
-	}
-	dir, _, err := resolve(dir)
-	for i := 0; i < len(models) && err == nil; i++ {
-		if filepath.IsAbs(models[i]) {
-			err = a.limitToReaders(models[i], dir)
-		} else {
-			err = a.limitToWriters(dir)
+	var limits []group
+	for _, model := range models {
+		more, err := limitsOf(model, filepath.Dir(path))
+		if limits = append(limits, more...); err != nil {
+			limits = append(limits, nobody)
 		}
 	}
-	a.nobody = a.nobody || err != nil
-	return a
+	switch limits = slices.Compact(limits); {
+	case len(limits) == 0:
+		return vfs.OpenFile(path, flag, 0o666)
+	case len(limits) > 1 || limits[0] == nobody: // no mode can express the intersection of two groups
+		return vfs.OpenFile(path, flag, 0o600)
+	}
+	return createFor(limits[0], path, flag)
+}
+
+// limitsOf returns the groups that a reader of a model must be in. It ignores the directories that protect dir too.
+func limitsOf(model, dir string) (limits []group, _ error) {
+	dir, _, err := resolve(dir)
+	if !filepath.IsAbs(model) {
+		info, err := vfs.Stat(dir)
+		if err != nil {
+			return nil, err
+		}
+		return []group{groupOf(dir, info, write)}, nil
+	}
+	path, isModel, failed := resolve(model)
+	if err = errors.Join(err, failed); err != nil {
+		return nil, err
+	}
+	for ; path != "/" && !strings.HasPrefix(dir+"/", path+"/"); path = filepath.Dir(path) {
+		info, err := vfs.Stat(path)
+		if err != nil {
+			return nil, err
+		}
+		var needed fs.FileMode
+		if info.IsDir() {
+			needed = search
+		}
+		if isModel {
+			needed |= read
+			isModel = false
+		}
+		if everyone := needed<<3 | needed; info.Mode()&everyone != everyone {
+			limits = append(limits, groupOf(path, info, needed))
+		}
+	}
+	return limits, nil
 }
 
 // resolve returns the real path of a file, or else of the closest existing directory above it.
@@ -68,44 +100,24 @@ func resolve(path string) (resolved string, exists bool, _ error) {
 	return resolved, true, err
 }
 
-// limitToReaders looks at a model and at the directories above it, except those that protect dir as well.
-func (a *audience) limitToReaders(model, dir string) error {
-	path, isModel, err := resolve(model)
+// createFor makes a file for its owner and a group, as far as the umask allows. If this user may not give it that
+// group, it stays private.
+func createFor(g group, path string, flag int) (vfs.File, error) {
+	f, err := vfs.OpenFile(path, flag, 0o660)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	for ; path != "/" && !strings.HasPrefix(dir+"/", path+"/"); path = filepath.Dir(path) {
-		info, err := vfs.Stat(path)
-		if err != nil {
-			return err
-		}
-		needed := search
-		if isModel && info.IsDir() {
-			needed = read | search
-		} else if isModel {
-			needed = read
-		}
-		isModel = false
-		groupMay := info.Mode()>>3&needed == needed
-		if othersMay := info.Mode()&needed == needed; !groupMay || !othersMay {
-			a.limitTo(groupOf(path, info), groupMay)
-		}
+	info, err := f.Stat()
+	if err == nil && groupOf(path, info, 0) == g {
+		return f, nil
 	}
-	return nil
-}
-
-func (a *audience) limitToWriters(dir string) error {
-	info, err := vfs.Stat(dir)
-	if err == nil {
-		a.limitTo(groupOf(dir, info), info.Mode()>>3&write != 0)
+	// A member of the wrong group may have opened the empty file.
+	if err := errors.Join(err, f.Close(), vfs.Remove(path)); err != nil {
+		return nil, err
 	}
-	return err
-}
-
-// limitTo excludes all users outside a group, and those in it unless it is admitted. No mode can express the
-// intersection of two groups.
-func (a *audience) limitTo(g group, admitted bool) {
-	a.nobody = a.nobody || !admitted || a.limited && a.group != g
-	a.limited = true
-	a.group = g
+	f, err = vfs.OpenFile(path, flag, 0o600)
+	if f, ok := f.(vfs.OSFile); ok && f.Chown(-1, g.id) == nil && platform.SetAccessList(path, g.accessList) == nil {
+		f.Chmod(info.Mode().Perm()) //nolint:errcheck // only the group's members lose by that, and they get an error
+	}
+	return f, err
 }
