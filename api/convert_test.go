@@ -177,6 +177,7 @@ func mend(v any) {
 		v.PlanVersion = max(v.PlanVersion, 2)
 	case *plan.Location: // only the steps set these, for package storage
 		v.Update, v.Lease, v.Inputs = nil, 0, ""
+		v.OtherOutputs = nil
 	case *plan.Stage:
 		v.OutputPartitions = slices.Repeat(v.OutputPartitions[:1], len(v.Outputs))
 	case *report.Job:

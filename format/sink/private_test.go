@@ -56,7 +56,7 @@ func TestWhatAFailedJobLeavesIsAsPrivateAsItsOutputs(t *testing.T) {
 		answers, _ := engine.Call(engine.FromSlice(job, []string{"a", "b"}), echo, options)
 		failing := engine.Map(engine.Checkpoint(answers, "answers", "1"), func(string) string { panic("it fails") })
 		textio.WriteWith(failing, dir+"/open", sink.Append())
-		textio.WriteWith(failing, dir+"/second", sink.Append())
+		textio.WriteWith(failing, "file://"+dir+"/second", sink.Append())
 		if _, err := local.Run(t.Context(), job, local.Config{RunID: "monday"}); err == nil {
 			t.Fatal("the job has succeeded")
 		}

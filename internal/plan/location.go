@@ -45,7 +45,7 @@ type Location struct {
 // Outputs returns the path of each sink. In a submitted job, it is absolute if the sink is on a file system.
 func (g *Graph) Outputs() (paths []string) {
 	for _, n := range g.Sinks() {
-		paths = append(paths, n.Sink.Path)
+		paths = append(paths, strings.TrimPrefix(n.Sink.Path, "file://"))
 	}
 	return paths
 }
@@ -53,7 +53,8 @@ func (g *Graph) Outputs() (paths []string) {
 // LocationOf returns the location of a sink, with its OtherOutputs.
 func (g *Graph) LocationOf(sink *Node) Location {
 	to := *sink.Sink
-	to.OtherOutputs = slices.DeleteFunc(g.Outputs(), func(path string) bool { return !filepath.IsAbs(path) || path == to.Path })
+	own := strings.TrimPrefix(to.Path, "file://")
+	to.OtherOutputs = slices.DeleteFunc(g.Outputs(), func(path string) bool { return !filepath.IsAbs(path) || path == own })
 	return to
 }
 
