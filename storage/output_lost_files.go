@@ -105,12 +105,13 @@ func findHidden(dir string, entries []fs.DirEntry, beginning string) (found stri
 }
 
 // checkHistoryKept refuses to append to an output whose manifest is gone without a trace. The job would take it for a
-// plain directory of files, and could repeat what earlier runs have written.
+// plain directory of files, and could repeat what earlier runs have written. It follows CheckNothingLost, which has
+// refreshed the directory.
 func checkHistoryKept(path string, loc plan.Location) error {
 	if loc.Mode != plan.Append || loc.Consumes != "" { // a job that reads only new files has checked when it listed them
 		return nil
 	}
-	if _, err := lstatCurrent(path, filepath.Join(path, manifestName)); !isMissing(err) {
+	if !isRemoved(filepath.Join(path, manifestName)) {
 		return nil
 	}
 	files, err := takeSnapshot(path)

@@ -57,10 +57,11 @@ func Create(path string, flag int, models []string) (vfs.File, error) {
 }
 
 // limitsOf returns the groups that a reader of a model must be in. It ignores the directories that protect dir too.
+// It bypasses package vfs, because only the operating system has permissions.
 func limitsOf(model, dir string) (limits []group, _ error) {
 	dir, _, err := resolve(dir)
 	if !filepath.IsAbs(model) {
-		info, err := vfs.Stat(dir)
+		info, err := os.Stat(dir)
 		if err != nil {
 			return nil, err
 		}
@@ -71,7 +72,7 @@ func limitsOf(model, dir string) (limits []group, _ error) {
 		return nil, err
 	}
 	for ; path != "/" && !strings.HasPrefix(dir+"/", path+"/"); path = filepath.Dir(path) {
-		info, err := vfs.Stat(path)
+		info, err := os.Stat(path)
 		if err != nil {
 			return nil, err
 		}
@@ -92,7 +93,7 @@ func limitsOf(model, dir string) (limits []group, _ error) {
 
 // resolve returns the real path of a file, or else of the closest existing directory above it.
 func resolve(path string) (resolved string, exists bool, _ error) {
-	resolved, err := vfs.EvalSymlinks(path)
+	resolved, err := filepath.EvalSymlinks(path)
 	if errors.Is(err, fs.ErrNotExist) && path != filepath.Dir(path) {
 		resolved, _, err = resolve(filepath.Dir(path))
 		return resolved, false, err
