@@ -54,7 +54,8 @@ func (g *Graph) Outputs() (paths []string) {
 func (g *Graph) LocationOf(sink *Node) Location {
 	to := *sink.Sink
 	own := strings.TrimPrefix(to.Path, "file://")
-	to.OtherOutputs = slices.DeleteFunc(g.Outputs(), func(path string) bool { return !filepath.IsAbs(path) || path == own })
+	isIrrelevant := func(path string) bool { return !filepath.IsAbs(path) || path == own }
+	to.OtherOutputs = slices.DeleteFunc(g.Outputs(), isIrrelevant)
 	return to
 }
 

@@ -85,7 +85,8 @@ var attemptPartForm = regexp.MustCompile(
 func IsAttemptPart(name string) bool { return attemptPartForm.MatchString(name) }
 
 // swappedPartForm matches the name that a job without sink.CommitByManifest gives a part if it may replace or append.
-var swappedPartForm = regexp.MustCompile(`^part-[0-9]{5,}-[^/]+-[0-9]{1,5}\.(csv|txt|jsonl|parquet|arrow)(\.gz|\.zst)?$`)
+var swappedPartForm = regexp.MustCompile(
+	`^part-[0-9]{5,}-[^/]+-[0-9]{1,5}\.(csv|txt|jsonl|parquet|arrow)(\.gz|\.zst)?$`)
 
 // IsSwappedPart reports whether the last element of a path is the name of such a part.
 func IsSwappedPart(name string) bool { return swappedPartForm.MatchString(name) }

@@ -22,7 +22,7 @@ func RenameAt(fromDir int, from string, toDir int, to string, flag uint32) error
 	return unix.Renameat2(fromDir, from, toDir, to, uint(flag))
 }
 
-// SyncToDrive writes a file to its drive, which may keep it in its cache. Linux has only the call that flushes that too.
+// SyncToDrive writes a file to its drive. Linux has only the call that also flushes the drive's cache.
 func SyncToDrive(f *os.File) error { return f.Sync() }
 
 // ChangeTime returns the field with the time of the last change to an inode.
