@@ -11,7 +11,7 @@ import (
 
 func TestNoLatestPartAfterAllWereMoved(t *testing.T) {
 	dir, m := t.TempDir(), manifest.Manifest{Job: "old"}
-	for i := range maxDeletedParts + 1 {
+	for i := range 101 {
 		m.Parts = append(m.Parts, manifest.Part{Name: fmt.Sprintf("part-%05d-old.txt", i), Rows: 1})
 	}
 	must(t, os.WriteFile(filepath.Join(dir, manifestName), m.Encode(), 0o666))

@@ -55,8 +55,11 @@ func reads(pattern string, output *plan.Location) bool {
 	if strings.HasPrefix(dir, strings.TrimSuffix(pattern, "/")+"/") {
 		return true
 	}
+	if !glob.Is(pattern) {
+		return false
+	}
 	if mayNameDirectories {
 		pattern = strings.TrimSuffix(pattern, "/") + "/**"
 	}
-	return glob.Is(pattern) && doublestar.MatchUnvalidated(pattern, filepath.ToSlash(dir)+"/part-00000"+output.Suffix)
+	return doublestar.MatchUnvalidated(pattern, filepath.ToSlash(dir)+"/part-00000"+output.Suffix)
 }
