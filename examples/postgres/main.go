@@ -21,6 +21,7 @@ func Job(args []string) (*engine.Job, error) {
 	url := flags.String("url", "", "the database, without a password, such as postgres://user@host/database")
 	from := flags.String("from", "", "the table to read, which has the columns id bigint and name text")
 	to := flags.String("to", "", "an existing table, to which the rows are appended")
+	visible := flags.Bool("visible-rows", false, "copy only the rows that row-level security shows to the user")
 	if err := local.Parse(flags, args); err != nil {
 		return nil, err
 	}
@@ -28,7 +29,11 @@ func Job(args []string) (*engine.Job, error) {
 		return nil, errors.New("--url, --from and --to are required")
 	}
 	job := engine.NewJob("postgres")
-	rows := postgres.Read[row](job, *url, postgres.Table(*from))
+	var options []postgres.ReadOption
+	if *visible {
+		options = append(options, postgres.VisibleRows())
+	}
+	rows := postgres.Read[row](job, *url, postgres.Table(*from), options...)
 	postgres.Write(rows, *url, *to)
 	return job, nil
 }

@@ -58,7 +58,7 @@ func postgresStorms(t *testing.T) {
 	harness.Must(t, os.WriteFile(password, []byte(c.db.Password), 0o600))
 	c.submit = []string{
 		"--secret-env", "PGPASSWORD=@" + password, fletch.Plugin(t, "../../examples/postgres"),
-		"--url", "postgres://copier@" + c.db.Address + "/postgres", "--from", "items", "--to", "copied",
+		"--url", "postgres://copier@" + c.db.Address + "/postgres", "--visible-rows", "--from", "items", "--to", "copied",
 	}
 	// Workers with failpoints have no sandbox.
 	c.Cluster = fletch.Cluster(t, harness.Size{Masters: 3, Workers: 2, Memory: "512MiB", Slots: 2, Failpoints: true, Environment: []string{"FLETCH_UNCONFINED_SECRETS=true"}})
