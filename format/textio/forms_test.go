@@ -113,6 +113,13 @@ func TestForms(t *testing.T) {
 	}
 }
 
+func TestLinesAppendedToCompressedFile(t *testing.T) {
+	in := storagetest.Put("appended.gz", append(storagetest.Zip(t, ".gz", []byte("oak\n")), "elm\nash\n"...))
+	if got, err := readTexts(t, in); !strings.Contains(fmt.Sprint(err), "lines of text follow") {
+		t.Errorf("got %q, %v", got, err)
+	}
+}
+
 func TestNoText(t *testing.T) {
 	zip := "PK\x03\x04\x14\x00\x00\x00"
 	for name, c := range map[string]struct{ content, words string }{

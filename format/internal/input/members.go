@@ -2,9 +2,11 @@ package input
 
 import (
 	"bufio"
+	"bytes"
 	"compress/bzip2"
 	"errors"
 	"io"
+	"unicode/utf8"
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zlib"
@@ -14,7 +16,7 @@ import (
 
 // members reads the members of a compressed file as one text. What follows the last member is padding, or was left by a
 // program that overwrote a longer file. Like gunzip and bunzip2, members ignores it. But if another member follows
-// after that, the part in between is damaged and its records would be lost, so this is an error.
+// after that, the part in between is damaged and its records would be lost, so this is an error. So are lines of text.
 type members struct {
 	buf    *bufio.Reader // the part of the file that plain has not read
 	plain  io.Reader
@@ -85,6 +87,9 @@ func (m *members) nextMember() error {
 		if m.next != nil && content.WasGzip(head) {
 			return errMemberLost
 		}
+		if m.continuesAsText() {
+			return errors.New("lines of text follow the compressed data: compress them too, or move them to another file")
+		}
 		return m.skipRest()
 	}
 	if err := m.next(); errors.Is(err, io.EOF) {
@@ -96,6 +101,13 @@ func (m *members) nextMember() error {
 }
 
 var errMemberLost = errors.New("more compressed data follows after a damaged part")
+
+// continuesAsText reports whether the remainder of the file begins with two lines. One may be a trailer.
+func (m *members) continuesAsText() bool {
+	rest, _ := m.buf.Peek(bufferBytes) //nolint:errcheck // skipRest meets the error again
+	lines := bytes.SplitN(bytes.TrimLeft(rest, "\x00\r\n"), []byte("\n"), 3)
+	return len(lines) == 3 && len(lines[1]) > 0 && utf8.Valid(lines[0]) && utf8.Valid(lines[1])
+}
 
 // skipRest reads the remainder of the file, which should not contain a member, and returns io.EOF.
 func (m *members) skipRest() error {
