@@ -53,14 +53,15 @@ func Mask(args []string) (shown []string) {
 }
 
 // Values returns what to mask in a job's logs and errors. It leaves out doubtful values that are as short as a word,
-// or are in the job's plan, because those are usually columns and paths.
+// have no digit, or are in the job's plan, because those are usually columns and paths.
 func Values(args []string, plan string) (values []string) {
 	for _, a := range parse(args) {
 		for _, s := range a.passwords() {
 			values = append(values, a.text[s.from:s.to])
 		}
 		for _, s := range a.spans() {
-			if value := a.text[s.from:s.to]; len(value) > maxWordBytes && !strings.Contains(plan, value) {
+			value := a.text[s.from:s.to]
+			if len(value) > maxWordBytes && strings.ContainsAny(value, "0123456789") && !strings.Contains(plan, value) {
 				values = append(values, value)
 			}
 		}

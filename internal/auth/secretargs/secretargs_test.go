@@ -10,7 +10,7 @@ import (
 
 func TestValues(t *testing.T) {
 	args := strings.Fields("--password hunter2 --db=postgres://ann:s3cr3t@db/shop --auth 0123456789abcdef " +
-		"--key country --use-keys=false --keys /data/keys.csv")
+		"--key country --key customer_id --use-keys=false --keys /data/keys.csv")
 	want := []string{"hunter2", "s3cr3t", "0123456789abcdef"}
 	if have := Values(args, "textio.Read /data/keys.csv"); !slices.Equal(have, want) {
 		t.Errorf("%q, want %q", have, want)
