@@ -12,8 +12,8 @@ import (
 )
 
 // OpenLatestPart opens the most recently added part of an output that has rows, and returns its name in the output.
-// The file is nil if it finds none. It is not an API.
-func OpenLatestPart(ctx context.Context, loc plan.Location) (name string, _ File, _ error) {
+// It ignores the parts of the run that is being redone, if any. The file is nil if it finds none. It is not an API.
+func OpenLatestPart(ctx context.Context, loc plan.Location, redone string) (name string, _ File, _ error) {
 	if strings.HasPrefix(loc.Path, memScheme) || loc.Path == plan.Stdio {
 		return "", nil, nil
 	}
@@ -25,8 +25,12 @@ func OpenLatestPart(ctx context.Context, loc plan.Location) (name string, _ File
 	if err != nil {
 		return "", nil, err
 	}
+	replaced, err := partsOfRun(ctx, loc, redone)
+	if err != nil {
+		return "", nil, err
+	}
 	for _, p := range slices.Backward(m.Parts) {
-		if p.Rows == 0 || !strings.HasSuffix(p.Name, loc.Suffix) || !filepath.IsLocal(p.Name) {
+		if p.Rows == 0 || replaced[p.Name] || !strings.HasSuffix(p.Name, loc.Suffix) || !filepath.IsLocal(p.Name) {
 			continue
 		}
 		below, base := path.Split(p.Name)
@@ -39,4 +43,27 @@ func OpenLatestPart(ctx context.Context, loc plan.Location) (name string, _ File
 		}
 	}
 	return "", nil, nil
+}
+
+// partsOfRun returns the names of the parts that a run has written. The empty run has none.
+func partsOfRun(ctx context.Context, loc plan.Location, run string) (map[string]bool, error) {
+	if run == "" {
+		return nil, nil
+	}
+	l, err := OpenLedger(ctx, loc)
+	if err != nil {
+		return nil, err
+	}
+	defer l.Close()
+	history, err := l.History(ctx)
+	if err != nil {
+		return nil, err
+	}
+	names := map[string]bool{}
+	for _, e := range history.Entries {
+		for _, f := range e.Files {
+			names[f.Name] = e.ID() == run
+		}
+	}
+	return names, nil
 }

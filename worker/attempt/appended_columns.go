@@ -50,7 +50,7 @@ func (r *run) checkAppendedColumns(sink int, writer exec.Writer) error {
 			return nil
 		}
 		// If a compaction replaces the part meanwhile, another attempt finds the new one.
-		err := compareWithLatest(r.storing, r.job.Graph.Nodes[sink].Sink, comparer)
+		err := compareWithLatest(r.storing, r.job.Graph, sink, comparer)
 		if err == nil {
 			checks.passed.Store(sink, true)
 		}
@@ -61,9 +61,13 @@ func (r *run) checkAppendedColumns(sink int, writer exec.Writer) error {
 const otherColumnsAdvice = "keep the earlier columns and make new ones Optionals, or write to another directory; " +
 	"to change the columns, first convert the directory with sink.Replace() and sink.CopyOf"
 
-func compareWithLatest(ctx context.Context, to *plan.Location, writer columnComparer) error {
+func compareWithLatest(ctx context.Context, g *plan.Graph, sink int, writer columnComparer) error {
+	to, redone := g.Nodes[sink].Sink, ""
+	if g.Repair() == plan.Redo {
+		redone = g.Run.ID
+	}
 	output := withoutOptions(to.Path)
-	name, part, err := storage.OpenLatestPart(ctx, *to)
+	name, part, err := storage.OpenLatestPart(ctx, *to, redone)
 	if err != nil {
 		return fmt.Errorf("open the latest part of %s, to compare its columns: %w", output, err)
 	}

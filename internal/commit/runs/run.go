@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"fletch/internal/coord/lease"
+	"fletch/internal/files/fileref"
 	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 )
@@ -215,8 +216,10 @@ func Key(g *plan.Graph, sink *plan.Node) string {
 
 // destinationKey returns the beginning of a sink's key, which itself begins with the hash of its path.
 func destinationKey(sink *plan.Node) string {
-	return fmt.Sprintf("%s.%x.", hash(sink.Sink.Path), sink.Destination().Address)
+	return fmt.Sprintf("%s.%x.", pathKey(sink), sink.Destination().Address)
 }
+
+func pathKey(sink *plan.Node) string { return hash(fileref.WithoutSingleWriter(sink.Sink.Path)) }
 
 // HasDestination reports whether the output is where a sink writes, whatever its place among its namesakes is.
 func (o Output) HasDestination(sink *plan.Node) bool {
@@ -224,7 +227,7 @@ func (o Output) HasDestination(sink *plan.Node) bool {
 }
 
 // HasPath reports whether it has the path or name of a sink, whatever its address is.
-func (o Output) HasPath(sink *plan.Node) bool { return strings.HasPrefix(o.Key, hash(sink.Sink.Path)) }
+func (o Output) HasPath(sink *plan.Node) bool { return strings.HasPrefix(o.Key, pathKey(sink)) }
 
 // Sinks returns a job's sinks that outlive it, by key.
 func Sinks(g *plan.Graph) map[string]*plan.Node {

@@ -3,6 +3,7 @@ package fileref
 import (
 	"errors"
 	"net/url"
+	"regexp"
 	"strings"
 
 	"fletch/fault"
@@ -22,3 +23,8 @@ func HasSingleWriter(options string) bool {
 	values, err := url.ParseQuery(strings.TrimPrefix(options, "?"))
 	return err == nil && values.Get(SingleWriter) == "true"
 }
+
+var singleWriterForm = regexp.MustCompile(`\?single_writer=\w+$|&single_writer=\w+|\bsingle_writer=\w+&`)
+
+// WithoutSingleWriter returns a URL as it was before that option was added, which does not make it another output.
+func WithoutSingleWriter(name string) string { return singleWriterForm.ReplaceAllString(name, "") }
