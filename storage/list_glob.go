@@ -41,7 +41,7 @@ func listPattern(
 	found.directories = nil
 	// This may be an inbox that is empty today, with a directory to which its consumed files were moved.
 	isUnfamiliar := filter != nil && filter.list.Len() > 0 && filter.dropped() == before
-	if isUnfamiliar && len(found.files) > 0 && path.Base(name) == "*" {
+	if isUnfamiliar && len(found.files) > 0 && path.Ext(name) == "" {
 		return listing{}, permanentf("input %s matches only directories, in which the job has consumed no file: "+
 			"write %[1]s/ to read them, or a pattern that does not match them, such as %[1]s.*", name)
 	}

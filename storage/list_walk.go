@@ -130,11 +130,7 @@ func (w *walk) entry(d directory, e fs.DirEntry, parents []fs.FileInfo) error {
 	var info fs.FileInfo
 	if isLink || mode.IsRegular() {
 		var err error
-		info, err = statCurrent(in.path)
-		if mayBeStale := d.shared || isLink; err == nil && wanted && mayBeStale && info.Mode().IsRegular() {
-			info, err = statOpened(in.path)
-		}
-		if err == nil && isLink {
+		if info, err = statCurrent(in.path); err == nil && isLink {
 			in.linked, in.isLink = true, true
 			in.target, err = realPath(in.path)
 		}
@@ -163,6 +159,14 @@ func (w *walk) entry(d directory, e fs.DirEntry, parents []fs.FileInfo) error {
 		return nil
 	}
 	f := localFile(in.path, info, in.target, in.linked)
+	// Consumed files are not opened, because they are many, and may be unreadable by now.
+	if mayBeStale := d.shared || isLink; mayBeStale && (w.filter == nil || !w.filter.has(&f)) {
+		current, err := statOpened(in.path)
+		if err != nil {
+			return err
+		}
+		f = localFile(in.path, current, in.target, in.linked)
+	}
 	if w.filter.drops(&f) {
 		return nil
 	}

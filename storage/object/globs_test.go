@@ -113,6 +113,7 @@ func TestGlobsOfDirectoriesWithNewFiles(t *testing.T) {
 		load("/inbox", "inbox/*", "[a]")
 		write("emptied/done/b", "b\n")
 		load("/inbox", "emptied/*", "matches only directories")
+		load("/inbox", "emptied/d*", "matches only directories")
 	})
 }
 

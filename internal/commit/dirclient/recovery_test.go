@@ -185,7 +185,7 @@ func TestAppendBesidePartsOfOtherEngines(t *testing.T) {
 		dir := t.TempDir()
 		for _, name := range []string{
 			"part-00000", "part-00001.txt", "part-00002-0a1b2c3d-0000-4000-8000-123456789012.txt",
-			"part-00003-0a1b2c3d-0000-4000-8000-123456789012-c000.txt",
+			"part-00003-0a1b2c3d-0000-4000-8000-123456789012-c000.txt", "part-00004-of-00005.txt",
 		} {
 			must(t, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
 		}

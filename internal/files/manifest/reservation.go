@@ -88,8 +88,13 @@ func IsAttemptPart(name string) bool { return attemptPartForm.MatchString(name) 
 var swappedPartForm = regexp.MustCompile(
 	`^part-[0-9]{5,}-[^/]+-[0-9]{1,5}\.(csv|txt|jsonl|parquet|arrow)(\.gz|\.zst)?$`)
 
+// beamPartForm matches the similar names of Apache Beam, such as part-00000-of-00002.txt.
+var beamPartForm = regexp.MustCompile(`^part-[0-9]+-of-[0-9]+\.`)
+
 // IsSwappedPart reports whether the last element of a path is the name of such a part.
-func IsSwappedPart(name string) bool { return swappedPartForm.MatchString(name) }
+func IsSwappedPart(name string) bool {
+	return swappedPartForm.MatchString(name) && !beamPartForm.MatchString(name)
+}
 
 // Wrote reports whether a job has written the part with this name. job is the ID of one of its outputs: the job's ID, a
 // dash and a number.
