@@ -2,7 +2,6 @@ package storage
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"io"
 	"io/fs"
@@ -34,28 +33,10 @@ func FolderAt(ctx context.Context, path string) (Folder, error) { return folder(
 //
 // NoMoreReadable is not an API: it is exported for Fletch's own packages.
 func NoMoreReadable(f Folder, models []string) Folder {
-	switch f := f.(type) {
-	case localFolder:
-		return privateFolder{f, models}
-	case privateFolder:
-		return privateFolder{f.localFolder, models}
+	if local, ok := f.(localFolder); ok {
+		return localFolder{local.dir, models}
 	}
 	return f
-}
-
-type privateFolder struct {
-	localFolder
-	models []string
-}
-
-func (f privateFolder) Create(name string) (FolderFile, error) { return f.create(name, f.models) }
-
-func (f privateFolder) Put(_ context.Context, name string, content []byte) error {
-	return f.put(unfinishedPrefix+rand.Text(), name, content, f.models, func() error { return nil })
-}
-
-func (f privateFolder) PutIf(_ context.Context, name string, content []byte, check func() error) error {
-	return f.putIf(name, content, f.models, check)
 }
 
 // AbsoluteDirectory checks the name of a checkpoint directory, and makes it independent of the working directory.
@@ -71,10 +52,8 @@ type localFolderFile struct {
 	folder localFolder
 }
 
-func (f localFolder) Create(name string) (FolderFile, error) { return f.create(name, nil) }
-
-func (f localFolder) create(name string, models []string) (FolderFile, error) {
-	file, err := audience.Create(f.path(name), os.O_WRONLY, models)
+func (f localFolder) Create(name string) (FolderFile, error) {
+	file, err := audience.Create(f.path(name), os.O_WRONLY, f.models)
 	if err != nil {
 		return nil, f.explain(err)
 	}
@@ -118,7 +97,7 @@ func (f localFolder) Remove(context.Context, string) error {
 	if err := f.removeUnfinished(unfinishedPrefix, ""); err != nil && !isGone(err) {
 		return err
 	}
-	if err := vfs.Rmdir(string(f)); err != nil && !isGone(err) && !errors.Is(err, fs.ErrExist) && !errors.Is(err, unix.EBUSY) && !errors.Is(err, unix.ENOTDIR) {
+	if err := vfs.Rmdir(f.dir); err != nil && !isGone(err) && !errors.Is(err, fs.ErrExist) && !errors.Is(err, unix.EBUSY) && !errors.Is(err, unix.ENOTDIR) {
 		return f.explain(err)
 	}
 	return nil

@@ -74,7 +74,10 @@ func folder(ctx context.Context, root, below string) (Folder, error) {
 }
 
 // localFolder is a Folder in the file system.
-type localFolder string
+type localFolder struct {
+	dir    string
+	models []string // of its new files: see audience.Create
+}
 
 const (
 	// unfinishedPrefix begins the name of a file that Put is writing. Readers of inputs ignore it, too.
@@ -89,13 +92,13 @@ func (local) Folder(_ context.Context, root, below string) (Folder, error) {
 	if err != nil {
 		return nil, err
 	}
-	return localFolder(filepath.Join(root, below)), nil
+	return localFolder{dir: filepath.Join(root, below)}, nil
 }
 
 func (f localFolder) make() error {
-	err := vfs.MkdirAll(string(f), 0o777)
+	err := vfs.MkdirAll(f.dir, 0o777)
 	// Another process may have made any of the directories, and died before it synced them.
-	for dir := string(f); err == nil && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+	for dir := f.dir; err == nil && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		if err = durable.SyncDir(filepath.Dir(dir)); errors.Is(err, unix.EROFS) {
 			return nil
 		}
@@ -103,14 +106,14 @@ func (f localFolder) make() error {
 	return f.explain(err)
 }
 
-func (f localFolder) String() string { return string(f) }
+func (f localFolder) String() string { return f.dir }
 
-func (f localFolder) path(name string) string { return filepath.Join(string(f), name) }
+func (f localFolder) path(name string) string { return filepath.Join(f.dir, name) }
 
 // List also removes the abandoned files of Put, if the prefix is empty.
 func (f localFolder) List(ctx context.Context, prefix string, wanted func(string) bool) iter.Seq2[Info, error] {
 	return func(yield func(Info, error) bool) {
-		dir, err := vfs.Open(string(f))
+		dir, err := vfs.Open(f.dir)
 		if err == nil {
 			defer dir.Close()
 		}
@@ -163,7 +166,7 @@ func (f localFolder) Get(_ context.Context, file Info) (content []byte, err erro
 // rename, because callers act on the file's existence: they delete what it replaces, or commit. A crash leaves the old file or the new one,
 // and perhaps an unfinished file, which List never yields.
 func (f localFolder) Put(_ context.Context, name string, content []byte) error {
-	return f.put(unfinishedPrefix+rand.Text(), name, content, nil, func() error { return nil })
+	return f.put(unfinishedPrefix+rand.Text(), name, content, func() error { return nil })
 }
 
 // PutIf is Put with a condition, or Delete if the content is nil. It changes nothing if check fails, or if another PutIf has changed the file
@@ -173,10 +176,6 @@ func (f localFolder) Put(_ context.Context, name string, content []byte) error {
 // all other calls, and only then checks. Of two calls, either one sees what the other has done, or one has lost its file. Calls that overlap
 // may both fail, with an error that matches fs.ErrNotExist.
 func (f localFolder) PutIf(_ context.Context, name string, content []byte, check func() error) error {
-	return f.putIf(name, content, nil, check)
-}
-
-func (f localFolder) putIf(name string, content []byte, models []string, check func() error) error {
 	prefix := unfinishedPrefix + name + "."
 	own := prefix + rand.Text()
 	ready := func() error {
@@ -186,7 +185,7 @@ func (f localFolder) putIf(name string, content []byte, models []string, check f
 		return check()
 	}
 	if content != nil {
-		return f.put(own, name, content, models, ready)
+		return f.put(own, name, content, ready)
 	}
 	if err := vfs.Mkdir(f.path(own), 0o777); err != nil { // a directory, into which the file is moved
 		return f.explain(err)
@@ -203,7 +202,7 @@ func (f localFolder) putIf(name string, content []byte, models []string, check f
 
 // removeUnfinished removes what is unfinished and has a prefix, except the one with a name.
 func (f localFolder) removeUnfinished(prefix, except string) error {
-	entries, err := vfs.ReadDir(string(f))
+	entries, err := vfs.ReadDir(f.dir)
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), prefix) && e.Name() != except {
 			err = errors.Join(err, vfs.RemoveAll(f.path(e.Name())))
@@ -212,9 +211,9 @@ func (f localFolder) removeUnfinished(prefix, except string) error {
 	return f.explain(err)
 }
 
-// put writes a file under the name unfinished, and renames it unless ready fails. models are those of audience.Create.
-func (f localFolder) put(unfinished, name string, content []byte, models []string, ready func() error) error {
-	opened, err := audience.Create(f.path(unfinished), os.O_WRONLY, models)
+// put writes a file under the name unfinished, and renames it unless ready fails.
+func (f localFolder) put(unfinished, name string, content []byte, ready func() error) error {
+	opened, err := audience.Create(f.path(unfinished), os.O_WRONLY, f.models)
 	if err != nil {
 		return f.explain(err)
 	}
@@ -238,7 +237,7 @@ func (f localFolder) put(unfinished, name string, content []byte, models []strin
 
 // sync makes a rename durable. Another process may have emptied and removed the directory since, which does not undo that the rename has happened.
 func (f localFolder) sync() error {
-	if err := durable.SyncDir(string(f)); !isGone(err) {
+	if err := durable.SyncDir(f.dir); !isGone(err) {
 		return err
 	}
 	return nil

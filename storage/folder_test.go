@@ -9,7 +9,7 @@ import (
 )
 
 func TestPutOverADirectory(t *testing.T) {
-	f := localFolder(t.TempDir())
+	f := localFolder{dir: t.TempDir()}
 	must(t, os.Mkdir(f.path("name"), 0o777))
 	err := f.Put(t.Context(), "name", []byte("text"))
 	faulttest.Want(t, err, fault.Permanent, f.path("name"), "remove that directory")

@@ -141,8 +141,8 @@ func readIn(ctx context.Context, output, name string, maxBytes int64) ([]byte, e
 	if err != nil {
 		return nil, err
 	}
-	if path, ok := dir.(localFolder); ok {
-		refresh(string(path), string(path))
+	if local, ok := dir.(localFolder); ok {
+		refresh(local.dir, local.dir)
 	}
 	file, err := dir.Open(ctx, name)
 	if errors.Is(err, ErrGone) {
