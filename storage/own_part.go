@@ -3,8 +3,8 @@ package storage
 import (
 	"context"
 	"path"
-	"strings"
 
+	"fletch/internal/files/ledger"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 )
@@ -12,14 +12,10 @@ import (
 // IsOwnPart reports whether a file is known to be a part of an output that Fletch has written. It is not an API.
 func IsOwnPart(ctx context.Context, name string) bool {
 	name, options := plan.SplitOptions(name)
-	dir, base := path.Split(name)
-	if _, _, isPart := manifest.PartNumber(base); !isPart {
+	if _, _, isPart := manifest.PartNumber(path.Base(name)); !isPart {
 		return false
 	}
-	for strings.Contains(path.Base(dir), "=") { // a directory of sink.By
-		dir, _ = path.Split(strings.TrimRight(dir, "/"))
-	}
-	f, err := Open(ctx, dir+manifest.Name+options)
+	f, err := Open(ctx, ledger.OutputsOf(name)[0]+manifest.Name+options)
 	if err != nil {
 		return false
 	}

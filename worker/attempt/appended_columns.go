@@ -66,7 +66,7 @@ func compareWithLatest(ctx context.Context, g *plan.Graph, sink int, writer colu
 	if g.Repair() == plan.Redo {
 		redone = g.Run.ID
 	}
-	output := withoutOptions(to.Path)
+	output, _ := plan.SplitOptions(to.Path)
 	name, part, err := storage.OpenLatestPart(ctx, *to, redone)
 	if err != nil {
 		return fmt.Errorf("open the latest part of %s, to compare its columns: %w", output, err)

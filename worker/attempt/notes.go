@@ -71,8 +71,9 @@ func (r *run) checkUnread() error {
 				return fault.WithClass(fault.Permanent,
 					fmt.Errorf("%s of %s, so the compaction would erase data: %s", lacks, file, unreadAdvice))
 			case copied:
+				original, _ := plan.SplitOptions(r.job.Graph.Copy().Sink.CopyOf)
 				r.task.Warnings.Add(root.ID, fmt.Sprintf("%s of %s, so the copy may lack data: %s",
-					lacks, withoutOptions(r.job.Graph.Copy().Sink.CopyOf), unreadAdvice))
+					lacks, original, unreadAdvice))
 			}
 		}
 		return nil
@@ -88,12 +89,4 @@ func quoteColumns(names []string) string {
 		return "the column " + quoted[0]
 	}
 	return "the columns " + strings.Join(quoted, ", ")
-}
-
-// withoutOptions returns the name of an output without the options of its store.
-func withoutOptions(output string) string {
-	if strings.Contains(output, "://") {
-		output, _, _ = strings.Cut(output, "?")
-	}
-	return output
 }
