@@ -251,7 +251,7 @@ func (f *File) Close() error {
 // A reader that stops early has returned text that no checksum has confirmed. A job then calls Verify. Without one, as
 // in fletch head, the reader goes on to the checksum only if that is near.
 const (
-	NearStoredBytes = 1 << 20
+	nearStoredBytes = 1 << 20
 	nearTextBytes   = 16 << 20
 )
 
@@ -264,7 +264,7 @@ func (f *File) checkRest() {
 		return
 	}
 	read, err := f.pos, f.damage
-	if err == nil && f.in.Size-f.text.file.n <= NearStoredBytes {
+	if err == nil && f.in.Size-f.text.file.n <= nearStoredBytes {
 		buf := bufpool.Unzeroed(bufferBytes)
 		for err == nil && !f.ended && f.text.verified.plain < read && f.pos < read+nearTextBytes {
 			_, _, err = f.fillText(buf)

@@ -90,7 +90,7 @@ func (n *Notes) Unended() []Unended {
 
 type doubtsKey struct{}
 
-// WatchDoubts returns a context whose doubts go to f. Any goroutine may call f.
+// WatchDoubts returns a context whose doubts go to f. A reader calls f when it closes a file.
 func WatchDoubts(ctx context.Context, f func(doubt error)) context.Context {
 	return context.WithValue(ctx, doubtsKey{}, f)
 }

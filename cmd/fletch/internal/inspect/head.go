@@ -32,23 +32,23 @@ func (in *Input) Head(ctx context.Context, n int) (records []Value, skipped stri
 		batches, err := in.checkpoint.Head(ctx, int64(n))
 		return in.appendRecords(nil, batches, n), "", err
 	}
-	var d doubts
-	ctx = d.watch(ctx)
+	var damage error
 	for i := 0; i < len(in.files) && len(records) < n && err == nil; i++ {
 		f := in.files[i]
 		f.Blocks = in.Format == Parquet || in.Format == Arrow || in.IsTable()
 		p := in.read(ctx, in.reader, in.Record, head{file: f}, n-len(records), 0)
 		records = in.appendRecords(records, p.batches, n)
 		skipped, err = cmp.Or(skipped, skippedNote(p.rejected)), p.err
+		damage = cmp.Or(damage, p.damage)
 		if p.escapes && !slices.Contains(in.Guesses, escapesNote) {
 			in.note("%s", escapesNote)
 		}
 	}
-	if d.damage != nil { // no record is to blame
+	if damage != nil { // no record is to blame
 		if err != nil {
-			return records, "", d.damage
+			return records, "", damage
 		}
-		return records, failureNote(d.damage), nil
+		return records, failureNote(damage), nil
 	}
 	if skipped != "" && in.Failure == "" && (in.Format == CSV || in.Format == JSON) {
 		skipped += ". The types are those of a sample: to read a column as text, name it with --strings."

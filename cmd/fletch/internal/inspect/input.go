@@ -69,9 +69,6 @@ func Open(ctx context.Context, pattern string, config Config) (in *Input, err er
 }
 
 func (in *Input) examine(ctx context.Context) (err error) {
-	var d doubts
-	ctx = d.watch(ctx)
-	defer func() { err = in.weigh(&d, err) }()
 	if in.piped {
 		return in.examineFiles(ctx)
 	}

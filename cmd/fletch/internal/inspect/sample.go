@@ -14,6 +14,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/plan"
+	"fletch/internal/files/readnotes"
 	"fletch/internal/probe"
 )
 
@@ -37,6 +38,7 @@ type part struct {
 	escapes  bool    // see probe.Request.Escapes
 	notUTF8  bool    // the file's head is not valid UTF-8
 	rejected error   // why a record that was skipped can't be read
+	damage   error   // found after them, so they may be garbled
 	err      error   // that ended it
 }
 
@@ -46,6 +48,7 @@ func (in *Input) read(ctx context.Context, format probe.Format, record *probe.Co
 	if !record.Scalar() {
 		fields = fields[0].Type.(*arrow.StructType).Fields()
 	}
+	ctx = readnotes.WatchDoubts(ctx, func(doubt error) { p.damage = doubt })
 	request := &probe.Request{
 		Context: ctx, File: h.file, Schema: arrow.NewSchema(fields, nil), Scalar: record.Scalar(), Arrays: in.arrays,
 		Reject: func(file string, offset int64, _ []byte, why error) (bool, error) {
@@ -147,16 +150,19 @@ func failures(parts []part) (n int) {
 
 // accept notes what in a sample can't be read. That is an error if nothing else can.
 func (in *Input) accept(parts []part) error {
-	var failed, rejected error
+	var damage, failed, rejected error
 	for _, p := range parts {
+		damage = cmp.Or(damage, p.damage)
 		in.Sampled, failed, rejected = in.Sampled+int64(p.rows), cmp.Or(failed, p.err), cmp.Or(rejected, p.rejected)
 	}
 	if first := cmp.Or(failed, rejected); first != nil && in.Sampled == 0 {
-		return fmt.Errorf("%w\n\nthe input was read as %s; --format names another format", first, titles[in.Format])
+		const advice = "%w\n\nthe input was read as %s; --format names another format"
+		return cmp.Or(damage, fmt.Errorf(advice, first, titles[in.Format]))
 	}
 	if in.Format != WARC && slices.ContainsFunc(parts, func(p part) bool { return p.notUTF8 }) {
 		in.note("The text is not UTF-8. To convert it, name its encoding, as in --encoding windows-1252.")
 	}
+	failed = cmp.Or(damage, failed)
 	if in.Failure = skippedNote(rejected); failed != nil {
 		in.Failure = failureNote(failed)
 	}
