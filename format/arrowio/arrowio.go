@@ -58,17 +58,12 @@ func WriteWith[T any](in engine.Dataset[T], dir string, options ...sink.Option) 
 func newSink(typ reflect.Type, dir string, options []sink.Option) form.Sink {
 	out := form.Sink{Op: writeOp, Location: plan.Location{Path: dir, Suffix: ".arrow"}}
 	codec, err := form.Write(typ, &out, options)
-	newOutput := func() (*writecheck.Output, error) {
-		if err != nil {
-			return nil, err
-		}
-		return writecheck.NewOutput(writeOp, dir, codec.Schema(), options, writecheck.UTF8)
-	}
+	var columns *writecheck.Output
 	if err == nil { // otherwise To says why T is not supported
-		_, out.Err = newOutput()
+		columns, err = writecheck.NewOutput(writeOp, dir, codec.Schema(), options, writecheck.UTF8)
+		out.Err = err
 	}
 	out.Open = func(t *engine.Task, to io.Writer) (engine.Writer, error) {
-		columns, err := newOutput()
 		if err != nil {
 			return nil, err
 		}

@@ -58,22 +58,18 @@ func WriteWith[T any](in engine.Dataset[T], dir string, options ...sink.Option) 
 
 func newSink(typ reflect.Type, dir string, options []sink.Option) form.Sink {
 	out := form.Sink{Op: writeOp, Location: plan.Location{Path: dir, Suffix: ".parquet"}}
-	codec, unsupported := form.Write(typ, &out, options)
+	codec, err := form.Write(typ, &out, options)
 	unit := timeNanos(options)
-	newOutput := func() (*writecheck.Output, error) {
-		if unsupported != nil {
-			return nil, unsupported
-		}
-		return writecheck.NewOutput(writeOp, dir, codec.Schema(), options, writecheck.UTF8, writecheck.UniqueKeys)
-	}
-	if columns, err := newOutput(); err == nil {
-		_, out.Err = schemaOf(columns.Schema, unit)
-		out.Check = columns.Refuse
-	} else if unsupported == nil { // otherwise To says why T is not supported
+	var columns *writecheck.Output
+	if err == nil { // otherwise To says why T is not supported
+		columns, err = writecheck.NewOutput(writeOp, dir, codec.Schema(), options, writecheck.UTF8, writecheck.UniqueKeys)
 		out.Err = err
 	}
+	if err == nil {
+		_, out.Err = schemaOf(columns.Schema, unit)
+		out.Check = columns.Refuse
+	}
 	out.Open = func(t *engine.Task, to io.Writer) (engine.Writer, error) {
-		columns, err := newOutput()
 		if err != nil {
 			return nil, err
 		}

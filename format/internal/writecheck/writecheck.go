@@ -38,7 +38,7 @@ func (r *Rule) prefix(op string) string {
 	return format + "." + r.option + "("
 }
 
-// Output has the columns of an output, and the rules that they have to follow.
+// Output has the columns of an output, and the rules that they have to follow. All its writers share it.
 type Output struct {
 	// Schema has the columns of the records, changed by the options.
 	Schema *arrow.Schema
@@ -113,15 +113,13 @@ func (o *Output) field(f arrow.Field, column string, route []int) arrow.Field {
 	return f
 }
 
-// Check warns of the columns of a batch that break a rule, unless it has done so before.
+// Check warns of the columns of a batch that break a rule.
 func (o *Output) Check(rec arrow.Record, warn func(text string)) {
-	o.checks = slices.DeleteFunc(o.checks, func(c check) bool {
-		if c.rule.refuses || !c.rule.isBroken(rec.Column(c.route[0]), c.route[1:]) {
-			return false
+	for _, c := range o.checks {
+		if !c.rule.refuses && c.rule.isBroken(rec.Column(c.route[0]), c.route[1:]) {
+			warn(fmt.Sprintf("%s to %s: %s", o.op, o.dir, o.describe(c)))
 		}
-		warn(fmt.Sprintf("%s to %s: %s", o.op, o.dir, o.describe(c)))
-		return true
-	})
+	}
 }
 
 // Refuse is the Check of an engine.Sink, whose batches still have the columns of directories.
