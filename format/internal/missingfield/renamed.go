@@ -9,22 +9,6 @@ import (
 // maxListBytes limits the names in an error, so that its advice is not cut off.
 const maxListBytes = 500
 
-// absence is a required field that was not found.
-type absence struct {
-	path string
-	in   *Fields // the struct that has the field
-}
-
-func (s *Fields) absences(prefix string) (all []absence) {
-	for _, f := range s.fields {
-		if f.required && !f.found {
-			all = append(all, absence{prefix + f.name, s})
-		}
-		all = append(all, f.inner.absences(prefix+f.name+".")...)
-	}
-	return all
-}
-
 // unread returns the paths of the members that no field reads, the outer ones first.
 func (s *Fields) unread(prefix string) (paths []string) {
 	for _, name := range s.others {
@@ -36,37 +20,42 @@ func (s *Fields) unread(prefix string) (paths []string) {
 	return paths
 }
 
-// SeemsRenamed reports whether the input so far lacks a required field, and has a member that no field reads.
-func (s *Fields) SeemsRenamed() bool {
-	isMet := func(a absence) bool { return a.in.met }
-	return slices.ContainsFunc(s.absences(""), isMet) && len(s.unread("")) > 0
+// SeemsRenamed reports whether ReportRenamed would give a reason to fail if the input ended here.
+func (s *Fields) SeemsRenamed() (seems bool) {
+	s.ReportRenamed(func(_, text string) { seems = seems || text != "" }, "")
+	return seems
 }
 
 // ReportRenamed calls failIfAll for each required field that was not found. The text is empty unless the input has the
 // field's struct, and a member that may be the field under another name or in another place.
 func (s *Fields) ReportRenamed(failIfAll func(topic, text string), advice string) {
-	unread := s.unread("")
-	for _, a := range s.absences("") {
-		if !a.in.met || len(unread) == 0 {
-			failIfAll(a.path, "")
-			continue
+	s.reportRenamed(failIfAll, "", s.unread(""), advice)
+}
+
+func (s *Fields) reportRenamed(failIfAll func(topic, text string), prefix string, unread []string, advice string) {
+	isNear := func(path string) bool { return strings.HasPrefix(path, prefix) }
+	for _, f := range s.fields {
+		path := prefix + f.name
+		switch {
+		case f.found || !f.required:
+		case s.met && len(unread) > 0:
+			nearFirst := slices.Concat(s.unread(prefix), slices.DeleteFunc(slices.Clone(unread), isNear))
+			failIfAll(path, fmt.Sprintf(`no record has the member "{topic}"; no field reads %s: `+
+				"if one of these is meant, name it in the field's tag; if the member may be absent, "+
+				"add omitempty to its json tag, or make the field a pointer%s", listMost(nearFirst), advice))
+		default:
+			failIfAll(path, "")
 		}
-		failIfAll(a.path, fmt.Sprintf(`no record has the member "{topic}"; no field reads %s: `+
-			"if one of these is meant, name it in the field's tag; if the member may be absent, "+
-			"add omitempty to its json tag, or make the field a pointer%s", listNear(a.path, unread), advice))
+		f.inner.reportRenamed(failIfAll, path+".", unread, advice)
 	}
 }
 
-// listNear quotes as many paths as fit into a message, beginning with those in the same object as path.
-func listNear(path string, paths []string) string {
-	object := func(path string) string { return path[:strings.LastIndexByte(path, '.')+1] }
-	isFar := func(other string) bool { return object(other) != object(path) }
-	near := slices.DeleteFunc(slices.Clone(paths), isFar)
-	far := slices.DeleteFunc(slices.Clone(paths), func(other string) bool { return !isFar(other) })
+// listMost quotes as many paths as fit into a message.
+func listMost(paths []string) string {
 	var quoted []string
 	size := 0
-	for _, other := range slices.Concat(near, far) {
-		name := fmt.Sprintf("%.*q", maxNameRunes, other)
+	for _, path := range paths {
+		name := fmt.Sprintf("%.*q", maxNameRunes, path)
 		if size += len(name) + len(", "); size > maxListBytes {
 			quoted = append(quoted, "...")
 			break
