@@ -18,6 +18,7 @@ import (
 const (
 	maxNames     = 12
 	maxNameRunes = 40
+	maxListBytes = 500 // of all names in a message, so that its advice is not cut off
 )
 
 // maxOthers limits the names that are noted for each struct although no field has them.
@@ -143,16 +144,21 @@ func (s *Fields) names(prefix string) string {
 }
 
 // List quotes the first few of an input's names for a message.
-func List(names []string) string {
+func List(names []string) string { return list(names, maxNames) }
+
+func list(names []string, most int) string {
 	if len(names) == 0 {
 		return "no names"
 	}
 	var quoted []string
-	for _, name := range names[:min(len(names), maxNames)] {
-		quoted = append(quoted, fmt.Sprintf("%.*q", maxNameRunes, name))
-	}
-	if len(names) > maxNames {
-		quoted = append(quoted, "...")
+	size := 0
+	for i, name := range names {
+		name = fmt.Sprintf("%.*q", maxNameRunes, name)
+		if size += len(name) + len(", "); i == most || size > maxListBytes {
+			quoted = append(quoted, "...")
+			break
+		}
+		quoted = append(quoted, name)
 	}
 	return strings.Join(quoted, ", ")
 }

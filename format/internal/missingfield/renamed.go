@@ -6,9 +6,6 @@ import (
 	"strings"
 )
 
-// maxListBytes limits the names in an error, so that its advice is not cut off.
-const maxListBytes = 500
-
 // unread returns the paths of the members that no field reads, the outer ones first.
 func (s *Fields) unread(prefix string) (paths []string) {
 	for _, name := range s.others {
@@ -42,25 +39,10 @@ func (s *Fields) reportRenamed(failIfAll func(topic, text string), prefix string
 			nearFirst := slices.Concat(s.unread(prefix), slices.DeleteFunc(slices.Clone(unread), isNear))
 			failIfAll(path, fmt.Sprintf(`no record has the member "{topic}"; no field reads %s: `+
 				"if one of these is meant, name it in the field's tag; if the member may be absent, "+
-				"add omitempty to its json tag, or make the field a pointer%s", listMost(nearFirst), advice))
+				"add omitempty to its json tag, or make the field a pointer%s", list(nearFirst, len(unread)), advice))
 		default:
 			failIfAll(path, "")
 		}
 		f.inner.reportRenamed(failIfAll, path+".", unread, advice)
 	}
-}
-
-// listMost quotes as many paths as fit into a message.
-func listMost(paths []string) string {
-	var quoted []string
-	size := 0
-	for _, path := range paths {
-		name := fmt.Sprintf("%.*q", maxNameRunes, path)
-		if size += len(name) + len(", "); size > maxListBytes {
-			quoted = append(quoted, "...")
-			break
-		}
-		quoted = append(quoted, name)
-	}
-	return strings.Join(quoted, ", ")
 }
