@@ -62,7 +62,8 @@ func newSink(typ reflect.Type, dir string, options []sink.Option) form.Sink {
 	unit := timeNanos(options)
 	var columns *writecheck.Output
 	if err == nil { // otherwise To says why T is not supported
-		columns, err = writecheck.NewOutput(writeOp, dir, codec.Schema(), options, writecheck.UTF8, writecheck.UniqueKeys)
+		rules := []*writecheck.Rule{writecheck.UTF8, writecheck.UniqueKeys}
+		columns, err = writecheck.NewOutput(writeOp, dir, codec.Schema(), options, rules...)
 		out.Err = err
 	}
 	if err == nil {

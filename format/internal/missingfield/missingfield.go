@@ -144,9 +144,9 @@ func (s *Fields) names(prefix string) string {
 }
 
 // List quotes the first few of an input's names for a message.
-func List(names []string) string { return list(names, maxNames) }
+func List(names []string) string { return listAtMost(names, maxNames) }
 
-func list(names []string, most int) string {
+func listAtMost(names []string, most int) string {
 	if len(names) == 0 {
 		return "no names"
 	}

@@ -39,7 +39,8 @@ func (s *Fields) reportRenamed(failIfAll func(topic, text string), prefix string
 			nearFirst := slices.Concat(s.unread(prefix), slices.DeleteFunc(slices.Clone(unread), isNear))
 			failIfAll(path, fmt.Sprintf(`no record has the member "{topic}"; no field reads %s: `+
 				"if one of these is meant, name it in the field's tag; if the member may be absent, "+
-				"add omitempty to its json tag, or make the field a pointer%s", list(nearFirst, len(unread)), advice))
+				"add omitempty to its json tag, or make the field a pointer%s",
+				listAtMost(nearFirst, len(unread)), advice))
 		default:
 			failIfAll(path, "")
 		}
