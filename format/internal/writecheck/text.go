@@ -12,9 +12,10 @@ import (
 
 // UTF8 requires that strings are valid UTF-8. Without it, they are written as bytes.
 var UTF8 = &Rule{
-	option:  "AsBytes",
-	kind:    "strings",
-	broken:  "strings that are not valid UTF-8, so DuckDB, Polars and others refuse the files",
+	option: "AsBytes",
+	kind:   "strings",
+	broken: "strings that are not valid UTF-8, so DuckDB, Polars and others refuse the files " +
+		"(source.Encoding converts an input in another encoding)",
 	applies: func(t arrow.DataType) bool { return t.ID() == arrow.STRING },
 	holds:   func(a arrow.Array) bool { return isUTF8(a.(*array.String)) },
 	waived: func(f arrow.Field) arrow.Field {
