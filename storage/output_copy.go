@@ -146,16 +146,15 @@ func CopiesInPlace(loc plan.Location) bool {
 	return from == to || err != nil // the answer that protects the quarantine
 }
 
-// CopiedPart reports whether a file that a source has read is a part of the output that the job copies. If so, erased
-// says that whatever this source leaves out is lost: the copy replaces the part, and no other source reads it.
-// It is not an API.
-func CopiedPart(g *plan.Graph, source int, file string) (copied, erased bool, err error) {
+// CopiedPart reports whether a file that a source has read is a part of the output that the job copies. If so, replaced
+// says that the copy replaces the part, and others are the other sources that read it. It is not an API.
+func CopiedPart(g *plan.Graph, source int, file string) (copied, replaced bool, others []int, err error) {
 	from, to, err := realDirectories(g.Copy().Sink)
 	if err != nil {
-		return false, false, err
+		return false, false, nil, err
 	}
 	if file, err = realFile(file, map[string]string{}); err != nil || !strings.HasPrefix(file, from) {
-		return false, false, err
+		return false, false, nil, err
 	}
 	for _, i := range g.Ancestors(g.Copy().ID) {
 		other := &g.Nodes[i]
@@ -163,12 +162,14 @@ func CopiedPart(g *plan.Graph, source int, file string) (copied, erased bool, er
 			continue
 		}
 		for _, pattern := range other.Source.Patterns {
-			if covered, err := patternCovers(pattern, file); covered || err != nil {
-				return true, false, err
+			if covered, err := patternCovers(pattern, file); err != nil {
+				return false, false, nil, err
+			} else if covered {
+				others = append(others, i)
 			}
 		}
 	}
-	return true, from == to, nil
+	return true, from == to, others, nil
 }
 
 // patternCovers reports whether a pattern names a file, given by its real path, or a directory above it.

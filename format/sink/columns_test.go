@@ -170,6 +170,11 @@ func TestCompactionWithSecondSource(t *testing.T) {
 	l.says(compact("lake", "lake/*.gz"), "the copy may lack")
 	l.says(compact("lake", l.parts()[0]), "error")
 	l.says(compact("lake", "o*/*.gz"), "error")
+
+	appendRows(l, "twice", wide{1, 5})
+	job := engine.NewJob("twice")
+	rows := engine.Union(readLake[narrow](l, job, "twice"), readLake[narrow](l, job, "twice"))
+	l.says(writeLake(l, job, rows, "twice", sink.Replace(), sink.CopyOf("twice")), "error", "would erase")
 }
 
 func TestCompactionReadsMapByPosition(t *testing.T) {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"fletch/fault"
 	"fletch/internal/plan"
 	"fletch/storage"
@@ -53,8 +55,8 @@ func (r *run) checkLastLines() error {
 const unreadAdvice = "add the missing fields, as Optionals if only some parts have them; " +
 	"to drop a column on purpose, read it, and Map the records to the narrower type"
 
-// checkUnread fails if a compaction would erase a column. It only warns if the column may survive: in the original, or
-// through another source.
+// checkUnread fails if a compaction would erase a column. It only warns if the column survives: in the original, or
+// in the records of another source.
 func (r *run) checkUnread() error {
 	root, unread := r.job.Program[r.stage.Root], r.notes.Unread()
 	if len(unread) == 0 {
@@ -62,12 +64,13 @@ func (r *run) checkUnread() error {
 	}
 	return r.block(func() error {
 		for _, file := range slices.Sorted(maps.Keys(unread)) {
-			copied, erased, err := storage.CopiedPart(r.job.Graph, root.ID, file)
+			copied, replaced, others, err := storage.CopiedPart(r.job.Graph, root.ID, file)
+			isLost := func(column string) bool { return !r.job.anyReads(others, column) }
 			lacks := fmt.Sprintf("%v: the record type has no field for %s", root, quoteColumns(unread[file]))
 			switch {
 			case err != nil:
 				return err
-			case erased:
+			case replaced && slices.ContainsFunc(unread[file], isLost):
 				return fault.WithClass(fault.Permanent,
 					fmt.Errorf("%s of %s, so the compaction would erase data: %s", lacks, file, unreadAdvice))
 			case copied:
@@ -77,6 +80,19 @@ func (r *run) checkUnread() error {
 			}
 		}
 		return nil
+	})
+}
+
+// anyReads reports whether the records of any of some sources have a field with the last name in a column's path.
+func (j *Job) anyReads(sources []int, column string) bool {
+	name := column[strings.LastIndexByte(column, '.')+1:]
+	var has func(f arrow.Field) bool
+	has = func(f arrow.Field) bool {
+		nested, isNested := f.Type.(arrow.NestedType)
+		return strings.EqualFold(f.Name, name) || isNested && slices.ContainsFunc(nested.Fields(), has)
+	}
+	return slices.ContainsFunc(sources, func(source int) bool {
+		return slices.ContainsFunc(j.Program[source].Out.Schema().Fields(), has)
 	})
 }
 
