@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"os"
 	"slices"
 	"sync"
 
 	"fletch/format/internal/tablescan"
 	"fletch/internal/sys/vfs"
+	"fletch/storage/content"
 )
 
 // Bounds is what metadata says about the values of a field. Min and Max are of the type Value.
@@ -116,6 +118,12 @@ func (s *Scan) checkSize(store Store, f *File) error {
 	info, err := vfs.Stat(name)
 	if err != nil || info.Size() == f.Size {
 		return nil //nolint:nilerr // a task reports a missing file
+	}
+	if info.Size() <= content.MaxPointerBytes {
+		text, _ := os.ReadFile(name) //nolint:errcheck // the size is reported then
+		if err := content.PointerError(name, text); err != nil {
+			return Errorf("%w", err)
+		}
 	}
 	problem := fmt.Sprintf("%s has %d bytes, but %d were committed", name, info.Size(), f.Size)
 	byPosition := func(d *Deletes) bool { return d.Keys == nil }
