@@ -24,13 +24,6 @@ import (
 
 var lfsPointer = "version https://git-lfs.github.com/spec/v1\noid sha256:" + strings.Repeat("5e", 32) + "\nsize 1234\n"
 
-func (c copied) wantWarning(t *testing.T, part string) {
-	t.Helper()
-	if c.err != nil || !strings.Contains(fmt.Sprint(c.Warnings), part) {
-		t.Errorf("warnings %q and error %v, want a warning with %q", c.Warnings, c.err, part)
-	}
-}
-
 func zipStored(text string) string {
 	var b strings.Builder
 	z := zip.NewWriter(&b)

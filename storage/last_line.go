@@ -30,12 +30,12 @@ func CheckLastLine(ctx context.Context, r plan.FileRange, end int64) error {
 	}
 	file, err := local{}.Open(ctx, r.Path)
 	if err != nil {
-		return nil //nolint:nilerr // a file may be moved once it has been read
+		return nil // a file may be moved once it has been read
 	}
 	defer file.Close()
 	f := &listedFile{openFile: file.(*openFile), name: r.Path, size: r.Size, was: was}
 	if f.check(f.Size(), stampOf(f.opened)) != nil {
-		return nil //nolint:nilerr // another file has taken its name
+		return nil // another file has taken its name
 	}
 	vfs.Revalidate(f.File)
 	for look := 0; look < writerLooks && ctx.Err() == nil; look++ {

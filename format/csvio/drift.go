@@ -45,7 +45,7 @@ func (w *writer) CompareColumns(name string, part *io.SectionReader) (string, er
 	values := map[string][]string{} // by column, without the empty ones
 	for n := 0; sample.Wants(n, rows.InputOffset()); n++ {
 		row, err := rows.Read()
-		if err == io.EOF { //nolint:errorlint // a wrapped io.EOF is damage
+		if err == io.EOF {
 			break
 		} else if err != nil {
 			return "", err
