@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"os"
+	"io"
 	"slices"
 	"sync"
 
@@ -119,11 +119,8 @@ func (s *Scan) checkSize(store Store, f *File) error {
 	if err != nil || info.Size() == f.Size {
 		return nil //nolint:nilerr // a task reports a missing file
 	}
-	if info.Size() <= content.MaxPointerBytes {
-		text, _ := os.ReadFile(name) //nolint:errcheck // the size is reported then
-		if err := content.PointerError(name, text); err != nil {
-			return Errorf("%w", err)
-		}
+	if err := pointerError(name); err != nil {
+		return Errorf("%w", err)
 	}
 	problem := fmt.Sprintf("%s has %d bytes, but %d were committed", name, info.Size(), f.Size)
 	byPosition := func(d *Deletes) bool { return d.Keys == nil }
@@ -132,6 +129,17 @@ func (s *Scan) checkSize(store Store, f *File) error {
 	}
 	f.Size = info.Size()
 	return s.Mismatch(problem)
+}
+
+// pointerError returns an error only if a file is a pointer, such as that of Git LFS.
+func pointerError(name string) error {
+	file, err := vfs.Open(name)
+	if err != nil {
+		return nil
+	}
+	defer file.Close()
+	text, _ := io.ReadAll(io.NewSectionReader(file, 0, content.MaxPointerBytes+1)) //nolint:errcheck // then it is none
+	return content.PointerError(name, text)
 }
 
 // Mismatch is called for a file that contradicts the metadata. If it returns nil, the file is read as it is.
