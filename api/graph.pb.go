@@ -1828,6 +1828,7 @@ type Location struct {
 	Files         int64                  `protobuf:"varint,9,opt,name=files,proto3" json:"files,omitempty"`
 	Table         bool                   `protobuf:"varint,10,opt,name=table,proto3" json:"table,omitempty"`                             // since plan_version 2
 	ByManifest    bool                   `protobuf:"varint,11,opt,name=by_manifest,json=byManifest,proto3" json:"by_manifest,omitempty"` // needs protocol 4
+	Members       [][]byte               `protobuf:"bytes,12,rep,name=members,proto3" json:"members,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1937,6 +1938,13 @@ func (x *Location) GetByManifest() bool {
 		return x.ByManifest
 	}
 	return false
+}
+
+func (x *Location) GetMembers() [][]byte {
+	if x != nil {
+		return x.Members
+	}
+	return nil
 }
 
 type FileRange struct {
@@ -4390,7 +4398,7 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\acombine\x18\x03 \x01(\bR\acombine\x12\x18\n" +
 	"\aordered\x18\x04 \x01(\bR\aordered\x12\x12\n" +
 	"\x04thin\x18\x05 \x01(\bR\x04thin\x12\x1a\n" +
-	"\boptional\x18\x06 \x01(\bR\boptional\"\x98\x02\n" +
+	"\boptional\x18\x06 \x01(\bR\boptional\"\xb2\x02\n" +
 	"\bLocation\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\fR\x04path\x12\x16\n" +
 	"\x06suffix\x18\x02 \x01(\tR\x06suffix\x12\x12\n" +
@@ -4405,7 +4413,8 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\x05table\x18\n" +
 	" \x01(\bR\x05table\x12\x1f\n" +
 	"\vby_manifest\x18\v \x01(\bR\n" +
-	"byManifest\"\xf3\x01\n" +
+	"byManifest\x12\x18\n" +
+	"\amembers\x18\f \x03(\fR\amembers\"\xf3\x01\n" +
 	"\tFileRange\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\fR\x04path\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x16\n" +

@@ -11,23 +11,30 @@ import (
 	"fletch/engine/plan"
 )
 
-// OpenLatestPart opens the most recently added part of an output that has rows, and returns its name in the output.
-// It ignores the parts of the run that is being redone, if any. The file is nil if it finds none. It is not an API.
-func OpenLatestPart(ctx context.Context, loc plan.Location, redone string) (name string, _ File, _ error) {
+// LatestPart is what an append compares its columns with. It is not an API.
+type LatestPart struct {
+	File
+	Name    string   // in the output
+	Members []string // as in the output's manifest
+}
+
+// OpenLatestPart opens the most recently added part of an output that has rows.
+// It ignores the parts of the run that is being redone, if any. The part is nil if it finds none. It is not an API.
+func OpenLatestPart(ctx context.Context, loc plan.Location, redone string) (*LatestPart, error) {
 	if strings.HasPrefix(loc.Path, memScheme) || loc.Path == plan.Stdio {
-		return "", nil, nil
+		return nil, nil
 	}
 	provider, err := providerOf("output", loc.Path)
 	if _, ok := provider.(FolderProvider); !ok { // a user's Store need not be one
-		return "", nil, err
+		return nil, err
 	}
 	m, err := manifestAt(ctx, loc.Path)
 	if err != nil {
-		return "", nil, err
+		return nil, err
 	}
 	replaced, err := partsOfRun(ctx, loc, redone)
 	if err != nil {
-		return "", nil, err
+		return nil, err
 	}
 	for _, p := range slices.Backward(m.Parts) {
 		if p.Rows == 0 || replaced[p.Name] || !strings.HasSuffix(p.Name, loc.Suffix) || !filepath.IsLocal(p.Name) {
@@ -36,13 +43,15 @@ func OpenLatestPart(ctx context.Context, loc plan.Location, redone string) (name
 		below, base := path.Split(p.Name)
 		dir, err := folder(ctx, loc.Path, strings.TrimSuffix(below, "/"))
 		if err != nil {
-			return "", nil, err
+			return nil, err
 		}
-		if f, err := dir.Open(ctx, base); !errors.Is(err, ErrGone) {
-			return p.Name, f, err
+		if f, err := dir.Open(ctx, base); err == nil {
+			return &LatestPart{File: f, Name: p.Name, Members: m.Members}, nil
+		} else if !errors.Is(err, ErrGone) {
+			return nil, err
 		}
 	}
-	return "", nil, nil
+	return nil, nil
 }
 
 // partsOfRun returns the names of the parts that a run has written. The empty run has none.

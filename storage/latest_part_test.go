@@ -15,15 +15,15 @@ func TestNoLatestPartAfterAllWereMoved(t *testing.T) {
 		m.Parts = append(m.Parts, manifest.Part{Name: fmt.Sprintf("part-%05d-old.txt", i), Rows: 1})
 	}
 	must(t, os.WriteFile(filepath.Join(dir, manifestName), m.Encode(), 0o666))
-	if name, f, err := OpenLatestPart(t.Context(), appending(dir), ""); f != nil || err != nil {
-		t.Errorf("got %q, %v", name, err)
+	if part, err := OpenLatestPart(t.Context(), appending(dir), ""); part != nil || err != nil {
+		t.Errorf("got %v, %v", part, err)
 	}
 }
 
 func TestNoLatestPartWithoutFolders(t *testing.T) {
 	Register("folderless", bucket{})
 	defer delete(providers.byScheme, "folderless")
-	if name, f, err := OpenLatestPart(t.Context(), appending("folderless://out"), ""); f != nil || err != nil {
-		t.Errorf("got %q, %v", name, err)
+	if part, err := OpenLatestPart(t.Context(), appending("folderless://out"), ""); part != nil || err != nil {
+		t.Errorf("got %v, %v", part, err)
 	}
 }

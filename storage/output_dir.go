@@ -291,6 +291,7 @@ func (o *dirOutput) explain(err error) error {
 // renamed publish/ or removed the staging directory, so the manifest is read again after it (invariant 4).
 func (o *dirOutput) ensureVisible(names partNames, parts, quarantine []plan.Part) error {
 	m := newManifest(o.jobID, names, parts, quarantine)
+	m.Members = o.loc.Members
 	there, err := o.holds(m)
 	if err == nil && !there {
 		if err = o.makeVisible(names, parts, quarantine); err == nil || errors.Is(err, ErrPublished) || !o.isPublished(m) {
@@ -328,6 +329,7 @@ func (o *dirOutput) holds(own manifest.Manifest) (bool, error) {
 		return o.isIn(m), err
 	}
 	own.State, own.Consumed = m.State, m.Consumed
+	own.Members = m.Members // an earlier release may have published these parts
 	return bytes.Equal(m.Encode(), own.Encode()), err
 }
 
@@ -396,6 +398,7 @@ func (o *dirOutput) fill(ready string, previous vfs.File, m manifest.Manifest, n
 		return err
 	}
 	added := newManifest(o.jobID, names, parts, quarantine)
+	added.Members = o.loc.Members
 	*next = next.Extended(added, func(name string) bool {
 		there, failed := isTaken(filepath.Join(ready, name))
 		err = cmp.Or(err, failed)

@@ -6,8 +6,11 @@ import (
 	"io"
 	"math"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"fletch/format/internal/drift"
 	"fletch/format/internal/input"
+	"fletch/format/internal/jsontext"
 )
 
 // CompareColumns says how the writer's columns differ from the first records of an earlier part.
@@ -30,4 +33,28 @@ func (w *writer) CompareColumns(name string, part *io.SectionReader) (string, er
 		return "", cmp.Or(records.Err(), io.ErrUnexpectedEOF)
 	}
 	return sample.Changes(), records.Err()
+}
+
+// memberPaths returns the paths of some fields, and of all members within them. A sample of a part would miss those
+// that records omit.
+func memberPaths(prefix string, fields []arrow.Field) (paths []string) {
+	for _, f := range fields {
+		paths = append(paths, prefix+f.Name)
+		paths = append(paths, memberPaths(prefix+f.Name+".", membersOf(f))...)
+	}
+	return paths
+}
+
+// membersOf returns the fields of the objects in a column, also within arrays.
+func membersOf(f arrow.Field) []arrow.Field {
+	if inner, ok := jsontext.Boxed(f); ok {
+		return membersOf(inner)
+	}
+	if list, ok := f.Type.(arrow.ListLikeType); ok {
+		return membersOf(list.ElemField())
+	}
+	if object, ok := f.Type.(*arrow.StructType); ok && !jsontext.IsTime(object) {
+		return object.Fields()
+	}
+	return nil
 }

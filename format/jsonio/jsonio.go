@@ -105,6 +105,7 @@ func newSink(typ reflect.Type, dir string, options []sink.Option) forms.Sink {
 		var columns *writecheck.Output
 		columns, out.Err = writecheck.NewOutput(out.Op, dir, codec.Schema(), options, writecheck.JSON)
 		out.Check = columns.Refuse
+		out.Location.Members = memberPaths("", codec.Schema().Fields())
 	}
 	out.Open = func(_ *engine.Task, w io.Writer) (engine.Writer, error) {
 		if err != nil {

@@ -154,6 +154,34 @@ func TestCompactionDropsColumnOnPurpose(t *testing.T) {
 	})
 }
 
+// TestAppendRefusesRenamedMemberThatRecordsOmit renames members of which the latest part shows no trace.
+func TestAppendRefusesRenamedMemberThatRecordsOmit(t *testing.T) {
+	type (
+		before struct {
+			Cents int64 `json:"cents,omitempty"`
+		}
+		after struct {
+			Cents int64 `json:"amount,omitempty"`
+		}
+		required struct {
+			Cents int64  `json:"cents"`
+			Note  string `json:"note,omitempty"`
+		}
+		invoice[Fee any] struct {
+			Fees []Fee `json:"fees"`
+		}
+	)
+	t.Chdir(t.TempDir())
+	l, store := lake{t, "jsonl"}, new(objecttest.Memory)
+	object.Register("omits", func(context.Context, string, url.Values) (object.Client, error) { return store, nil })
+	for _, dir := range []string{"lake", "omits://b/d/lake"} {
+		l.says(appendRows(l, dir, invoice[before]{[]before{{5}}}))
+		l.says(appendRows(l, dir, invoice[before]{}))
+		l.says(appendRows(l, dir, invoice[after]{[]after{{6}}}), "error", `lacks the column "fees.cents"`)
+		l.says(appendRows(l, dir, invoice[required]{[]required{{Cents: 7}}}))
+	}
+}
+
 func TestCompactionWithSecondSource(t *testing.T) {
 	t.Chdir(t.TempDir())
 	l := lake{t, "jsonl"}

@@ -186,6 +186,7 @@ func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version s
 		return m, err
 	}
 	added := manifest.New(o.jobID, func(i int) string { return names[i] }, files, append(earlier.parts, quarantine...))
+	added.Members = o.loc.Members
 	if err := o.writePages(ctx, commit, added, there.contents); err != nil {
 		return m, err
 	}

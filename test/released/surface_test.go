@@ -183,7 +183,7 @@ var unstable = map[string]bool{
 var notAPI = map[string][]string{
 	"fletch/storage": {
 		"BeginCommit", "Browse", "CheckLastLine", "CheckNothingLost", "CheckRemoval", "CopiedPart", "CopiesInPlace",
-		"IgnoresConditions", "InputListing", "Leased", "ListInputs", "ManifestOutput", "NoMoreReadable", "OpenLatestPart", "OpenLedger",
+		"IgnoresConditions", "InputListing", "LatestPart", "Leased", "ListInputs", "ManifestOutput", "NoMoreReadable", "OpenLatestPart", "OpenLedger",
 		"ReadQuarantine", "RegisterManifestOutputs", "Reservations", "Resolve", "ResolveTable", "Revoke", "Roots",
 		"Scope", "SeesStaged", "TableFormat", "TakeOver",
 	},

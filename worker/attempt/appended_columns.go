@@ -58,6 +58,9 @@ func (r *run) checkAppendedColumns(sink int, writer exec.Writer) error {
 	})
 }
 
+// maxLacking is how many missing members an error names.
+const maxLacking = 8
+
 const otherColumnsAdvice = "keep the earlier columns and make new ones Optionals, or write to another directory; " +
 	"to change the columns, first convert the directory with sink.Replace() and sink.CopyOf"
 
@@ -67,7 +70,7 @@ func compareWithLatest(ctx context.Context, g *plan.Graph, sink int, writer colu
 		redone = g.Run.ID
 	}
 	output, _ := plan.SplitOptions(to.Path)
-	name, part, err := storage.OpenLatestPart(ctx, *to, redone)
+	part, err := storage.OpenLatestPart(ctx, *to, redone)
 	if err != nil {
 		return fmt.Errorf("open the latest part of %s, to compare its columns: %w", output, err)
 	}
@@ -75,10 +78,16 @@ func compareWithLatest(ctx context.Context, g *plan.Graph, sink int, writer colu
 		return nil
 	}
 	defer part.Close()
+	name := part.Name
 	changes, err := writer.CompareColumns(name, io.NewSectionReader(part, 0, part.Size()))
 	if err != nil {
 		return fmt.Errorf("compare the columns with %s in %s: %w; if that part is damaged, restore or delete it",
 			name, output, err)
+	}
+	// The stored members may be those of the run that is being redone.
+	isKept := func(member string) bool { return slices.Contains(to.Members, member) }
+	if lacking := slices.DeleteFunc(part.Members, isKept); changes == "" && redone == "" && len(lacking) > 0 {
+		changes = "it lacks " + quoteColumns(lacking[:min(len(lacking), maxLacking)])
 	}
 	if by := partitionColumns(name); !slices.Equal(by, to.By) {
 		changes = fmt.Sprintf("it changes the columns of sink.By from %q to %q", by, to.By)
