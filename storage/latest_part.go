@@ -8,17 +8,19 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/engine/plan"
+	"fletch/internal/files/consumed"
+	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 )
 
 // LatestPart is what an append compares its columns with. It is not an API.
 type LatestPart struct {
 	File
-	Name    string   // in the output
-	Members []string // as in the output's manifest
+	Name      string // in the output
+	IsForeign bool   // another program has written it
 }
 
-// OpenLatestPart opens the most recently added part of an output that has rows.
+// OpenLatestPart opens the most recently added part of an output that has rows, or else another program's file there.
 // It ignores the parts of the run that is being redone, if any. The part is nil if it finds none. It is not an API.
 func OpenLatestPart(ctx context.Context, loc plan.Location, redone string) (*LatestPart, error) {
 	if strings.HasPrefix(loc.Path, memScheme) || loc.Path == plan.Stdio {
@@ -46,12 +48,48 @@ func OpenLatestPart(ctx context.Context, loc plan.Location, redone string) (*Lat
 			return nil, err
 		}
 		if f, err := dir.Open(ctx, base); err == nil {
-			return &LatestPart{File: f, Name: p.Name, Members: m.Members}, nil
+			return &LatestPart{File: f, Name: p.Name}, nil
 		} else if !errors.Is(err, ErrGone) {
 			return nil, err
 		}
 	}
-	return nil, nil
+	return openForeignPart(ctx, loc, m)
+}
+
+// openForeignPart opens the last file that has the output's format and is not in its manifest, if there is one.
+func openForeignPart(ctx context.Context, loc plan.Location, m manifest.Manifest) (*LatestPart, error) {
+	format, _, _ := strings.Cut(strings.TrimPrefix(loc.Suffix, "."), ".")
+	format = strings.Replace(format, "jsonl", "json", 1) // others name these files .json or .ndjson
+	dir := strings.TrimRight(withoutOptions(loc.Path), "/")
+	if local, ok := pathOf(loc); ok {
+		dir = local
+	}
+	files, err := unnamedFiles(ctx, loc, m)
+	for _, f := range slices.Backward(files) {
+		_, extensions, _ := strings.Cut(path.Base(f.Name), ".")
+		if f.Size == 0 || !strings.Contains(strings.ToLower(extensions), format) {
+			continue
+		}
+		name := strings.TrimPrefix(withoutOptions(f.Name), dir+"/")
+		file, err := Open(ctx, f.Name)
+		if err != nil {
+			return nil, err
+		}
+		return &LatestPart{File: file, Name: name, IsForeign: true}, nil
+	}
+	return nil, err
+}
+
+// unnamedFiles lists the files of an output that its manifest does not name.
+func unnamedFiles(ctx context.Context, loc plan.Location, m manifest.Manifest) ([]file, error) {
+	keepsAll := newConsumedFilter([]*consumed.List{{}}, false) // it also allows an empty directory
+	found, err := selectFiles(ctx, &plan.Input{Patterns: []string{loc.Path}, TablesAsFiles: true}, "", keepsAll)
+	named := map[string]bool{}
+	for _, p := range m.Parts {
+		named[path.Base(p.Name)] = true
+	}
+	isNamed := func(f file) bool { return named[path.Base(withoutOptions(f.Name))] }
+	return slices.DeleteFunc(found.files, isNamed), unlessPermanent(err) // the output need not exist
 }
 
 // partsOfRun returns the names of the parts that a run has written. The empty run has none.

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/internal/files/consumed"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 	"fletch/internal/sys/durable"
@@ -55,27 +54,18 @@ func CheckRemoval(ctx context.Context, loc plan.Location, r plan.Removal) error 
 // checkAllNamed returns an error if an output has data files that its manifest lacks, as after a compaction by another
 // program. A rebuild removes only parts, so it would double their rows.
 func checkAllNamed(ctx context.Context, loc plan.Location) error {
-	keepsAll := newConsumedFilter([]*consumed.List{{}}, false) // it also allows an empty directory
-	found, err := selectFiles(ctx, &plan.Input{Patterns: []string{loc.Path}, TablesAsFiles: true}, "", keepsAll)
-	if err != nil {
-		return unlessPermanent(err) // the output need not exist
-	}
 	m, err := manifestAt(ctx, loc.Path)
 	if err != nil {
 		return err
 	}
-	named := map[string]bool{}
-	for _, p := range m.Parts {
-		named[filepath.Base(p.Name)] = true
-	}
-	for _, f := range found.files {
-		base := filepath.Base(f.Name)
-		if !named[base] && (strings.HasPrefix(base, "part-") || strings.HasSuffix(base, loc.Suffix)) {
+	files, err := unnamedFiles(ctx, loc, m)
+	for _, f := range files {
+		if base := filepath.Base(f.Name); strings.HasPrefix(base, "part-") || strings.HasSuffix(base, loc.Suffix) {
 			return permanentf("it has data files of other programs, such as %s, whose rows may be doubled: move "+
 				"them away", f.Name)
 		}
 	}
-	return nil
+	return err
 }
 
 func sizesIn(dir string) manifest.Sizes {

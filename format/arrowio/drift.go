@@ -9,6 +9,7 @@ import (
 
 	"fletch/format/internal/arrowconv"
 	"fletch/format/internal/drift"
+	"fletch/internal/files/columns"
 	"fletch/internal/files/readnotes"
 )
 
@@ -24,7 +25,7 @@ type borrowedFile struct{ *io.SectionReader }
 func (borrowedFile) Close() error { return nil }
 
 // CompareColumns says how the writer's columns differ from those of an earlier part.
-func (w *writer) CompareColumns(_ string, part *io.SectionReader) (changes string, err error) {
+func (w *writer) CompareColumns(_ string, part *io.SectionReader) (changes columns.Changes, err error) {
 	stored := &storedFile{File: borrowedFile{part}, size: part.Size(), alloc: memory.DefaultAllocator}
 	err = catchPanic(func() error {
 		footer, err := stored.readFooter()
@@ -36,13 +37,13 @@ func (w *writer) CompareColumns(_ string, part *io.SectionReader) (changes strin
 	return changes, cmp.Or(stored.err, err)
 }
 
-func driftColumns(fields []arrow.Field) (columns []drift.Column) {
+func driftColumns(fields []arrow.Field) (all []drift.Column) {
 	for _, f := range fields {
 		c := driftColumn(f)
 		c.Nullable = f.Nullable
-		columns = append(columns, c)
+		all = append(all, c)
 	}
-	return columns
+	return all
 }
 
 func driftColumn(f arrow.Field) drift.Column {

@@ -12,7 +12,9 @@ import (
 
 	"fletch/format/internal/drift"
 	"fletch/format/internal/input"
+	"fletch/internal/files/columns"
 	"fletch/internal/files/readnotes"
+	"fletch/storage/content"
 )
 
 // noteUnread notes the columns of a block that no field has taken, and such members of the JSON in its cells.
@@ -28,18 +30,20 @@ func (r *reader) noteUnread(b *block) {
 }
 
 // CompareColumns says how the writer's columns differ from the header and the first records of an earlier part.
-func (w *writer) CompareColumns(name string, part *io.SectionReader) (string, error) {
+func (w *writer) CompareColumns(name string, part *io.SectionReader) (none columns.Changes, _ error) {
 	text, err := input.Decompress(name, part, func(int) error { return nil })
 	if err != nil {
-		return "", err
+		return none, err
 	}
 	rows := csv.NewReader(text)
+	rows.LazyQuotes = true // for the files of other programs
+	rows.FieldsPerRecord = -1
 	header, err := rows.Read()
 	if err != nil {
-		return "", fmt.Errorf("read its header: %w", err)
+		return none, fmt.Errorf("read its header: %w", err)
 	}
 	for i := range header {
-		header[i] = withoutQuote(header[i])
+		header[i] = bareName(header[i])
 	}
 	var sample drift.Sample
 	values := map[string][]string{} // by column, without the empty ones
@@ -48,9 +52,9 @@ func (w *writer) CompareColumns(name string, part *io.SectionReader) (string, er
 		if err == io.EOF {
 			break
 		} else if err != nil {
-			return "", err
+			return none, err
 		}
-		for i, cell := range row {
+		for i, cell := range row[:min(len(row), len(header))] {
 			if cell != "" {
 				values[header[i]] = append(values[header[i]], withoutQuote(cell))
 			}
@@ -59,7 +63,7 @@ func (w *writer) CompareColumns(name string, part *io.SectionReader) (string, er
 	sample.Names("", header, w.comparedFields(header))
 	o := newOptions("", []Option{Delimiter(',')})
 	for _, f := range w.encoder.fields {
-		f.Name = withoutQuote(f.Name)
+		f.Name = bareName(f.Name)
 		fits := true
 		if arrow.IsListLike(f.Type.ID()) {
 			fits = !slices.ContainsFunc(values[f.Name], func(v string) bool { return sample.JSON(v, f) != nil })
@@ -76,12 +80,15 @@ func (w *writer) CompareColumns(name string, part *io.SectionReader) (string, er
 // withoutQuote removes what InertFormulas may have put before a cell.
 func withoutQuote(cell string) string { return strings.TrimPrefix(cell, "'") }
 
+// bareName also removes what other programs put around the name of a column.
+func bareName(name string) string { return strings.Trim(name, content.Mark+`"' `) }
+
 // comparedFields returns the writer's columns. Those of a nullable struct that the header lacks count as nullable.
 func (w *writer) comparedFields(header []string) []arrow.Field {
 	fields := slices.Clone(w.encoder.fields)
 	stored := map[*nulls]bool{}
 	for i, c := range w.encoder.cells {
-		fields[i].Name = withoutQuote(fields[i].Name)
+		fields[i].Name = bareName(fields[i].Name)
 		for _, n := range c.above {
 			stored[n] = stored[n] || slices.Contains(header, fields[i].Name)
 		}

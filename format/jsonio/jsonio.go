@@ -99,16 +99,13 @@ func WriteWith[T any](in engine.Dataset[T], dir string, options ...sink.Option) 
 
 func newSink(typ reflect.Type, dir string, options []sink.Option) forms.Sink {
 	out := forms.Sink{Op: "jsonio.Write", Location: plan.Location{Path: dir, Suffix: ".jsonl"}}
-	to := sink.Apply(out, options...).Location
-	codec, err := forms.WriteJSON(typ, options, to.By) // To says what is wrong with T
+	codec, err := forms.WriteJSON(typ, options, sink.Apply(out, options...).Location.By) // To says what is wrong with T
 	out.Codec = codec
 	if err == nil {
 		var columns *writecheck.Output
 		columns, out.Err = writecheck.NewOutput(out.Op, dir, codec.Schema(), options, writecheck.JSON)
 		out.Check = columns.Refuse
-		if to.Mode == plan.Append || to.CopyOf != "" { // appends are likely to follow
-			out.Location.Members = memberPaths("", codec.Schema().Fields())
-		}
+		forms.SetMembers(&out, options)
 	}
 	out.Open = func(_ *engine.Task, w io.Writer) (engine.Writer, error) {
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/format/internal/drift"
 	"fletch/format/internal/parquet"
+	"fletch/internal/files/columns"
 	"fletch/internal/files/readnotes"
 )
 
@@ -20,7 +21,7 @@ func (r *reader) noteUnread(f *file) {
 const maxComparedBytes = 1 << 30
 
 // CompareColumns says how the writer's columns differ from those of an earlier part.
-func (w *writer) CompareColumns(name string, part *io.SectionReader) (string, error) {
+func (w *writer) CompareColumns(name string, part *io.SectionReader) (columns.Changes, error) {
 	read := func(at int64, n int) ([]byte, error) {
 		data := make([]byte, n)
 		_, err := io.ReadFull(io.NewSectionReader(part, at, int64(n)), data)
@@ -36,18 +37,18 @@ func (w *writer) CompareColumns(name string, part *io.SectionReader) (string, er
 	f := &file{in: plan.FileRange{Path: name, Size: part.Size()}}
 	footer, err := f.readFooter(read, func(*parquet.Footer) []int { return nil }, hold)
 	if err != nil {
-		return "", err
+		return columns.Changes{}, err
 	}
 	return drift.Compare(driftColumns(footer.Root), driftColumns(w.shred.root)), nil
 }
 
-func driftColumns(group *parquet.Node) (columns []drift.Column) {
+func driftColumns(group *parquet.Node) (all []drift.Column) {
 	for _, n := range group.Children {
 		c := driftColumn(n)
 		c.Nullable = n.Repetition == parquet.Optional
-		columns = append(columns, c)
+		all = append(all, c)
 	}
-	return columns
+	return all
 }
 
 // driftColumn knows lists and maps only as Fletch writes them.

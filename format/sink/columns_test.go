@@ -177,9 +177,12 @@ func TestAppendRefusesRenamedMemberThatRecordsOmit(t *testing.T) {
 	for _, dir := range []string{"lake", "omits://b/d/lake"} {
 		l.says(appendRows(l, dir, invoice[before]{[]before{{5}}}))
 		l.says(appendRows(l, dir, invoice[before]{}))
-		l.says(appendRows(l, dir, invoice[after]{[]after{{6}}}), "error", `lacks the column "fees.cents"`)
+		l.says(appendRows(l, dir, invoice[after]{[]after{{6}}}), "error", `it adds "fees.amount"; it lacks "fees.cents"`)
 		l.says(appendRows(l, dir, invoice[required]{[]required{{Cents: 7}}}))
 	}
+	job := engine.NewJob("create")
+	l.says(writeLake(l, job, engine.FromSlice(job, []before{{}}), "created"))
+	l.says(appendRows(l, "created", after{6}), "error", `it adds "amount"; it lacks "cents"`)
 }
 
 func TestCompactionWithSecondSource(t *testing.T) {
@@ -395,5 +398,71 @@ func TestSameColumnsAreQuiet(t *testing.T) {
 		l.says(appendRows(l, "maps", map[string]int{"a": 1}))
 		l.says(appendRows(l, "maps", map[string]int{"b": 1}))
 		l.says(copyAs[map[string]int](l, "maps", "maps"))
+	})
+}
+
+// moveParts makes the parts of an output the files of another program, in another directory.
+func (l lake) moveParts(to string) {
+	l.Helper()
+	if err := os.MkdirAll(to, 0o700); err != nil {
+		l.Fatal(err)
+	}
+	for _, part := range l.parts() {
+		_, suffix, _ := strings.Cut(filepath.Base(part), ".")
+		if err := os.Rename(part, filepath.Join(to, "export."+strings.Replace(suffix, "jsonl", "json", 1))); err != nil {
+			l.Fatal(err)
+		}
+	}
+}
+
+func TestAppendToFilesOfAnotherProgram(t *testing.T) {
+	eachFormat(t, func(l lake) {
+		appendRows(l, "lake", wide{1, 5})
+		l.moveParts("export")
+		if err := os.WriteFile("export/notes.txt", []byte("by hand\n"), 0o600); err != nil {
+			l.Fatal(err)
+		}
+		l.says(appendRows[wide](l, "export")) // a part without rows has no say
+		l.says(appendRows(l, "export", renamed{}), "error", "than export.", `it adds "Amount"; it lacks "Cents":`)
+		l.says(appendRows(l, "export", narrow{})) // as if the other program had added an index
+
+		appendRows(l, "lake", wide{1, 5})
+		l.moveParts("days/Date=d1")
+		l.says(appendBy(l, "Day", wideOrder{Day: "d2"}), "error", `sink.By from ["Date"] to ["Day"]`)
+	})
+}
+
+func TestAppendToCSVOfASpreadsheet(t *testing.T) {
+	l := lake{t, "csv"}
+	for text, phrases := range map[string][]string{
+		"\ufeff\"ID\",\"Cents\"\r\n1,NA\r\n": nil,
+		"ID, Cents\n1, 5\n2\n":               nil,
+		"ID,Amount\n1,5\n2\n":                {"error", `it adds "Cents"; it lacks "Amount":`},
+		"1,5\n":                              {"error", `it lacks "1", "5":`},
+	} {
+		dir := t.TempDir()
+		if err := os.WriteFile(filepath.Join(dir, "Export.CSV"), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		l.says(appendRows(l, dir, wide{}), phrases...)
+	}
+}
+
+// TestAppendRefusesColumnsCommittedMeanwhile lets another job commit after the tasks have found the output empty.
+func TestAppendRefusesColumnsCommittedMeanwhile(t *testing.T) {
+	eachFormat(t, func(l lake) {
+		appendRows(l, "other", wide{1, 5})
+		job := engine.NewJob("append")
+		const last = 100_000 // the writer has had batches by then
+		rows := engine.Process(engine.FromSlice(job, []int{last}), func(_ *engine.Task, n int, emit func(renamed)) error {
+			for range n {
+				emit(renamed{})
+			}
+			return os.Rename("other", "lake")
+		})
+		l.says(writeLake(l, job, rows, "lake", sink.Append()), "error", `it adds "Amount"; it lacks "Cents":`)
+		if len(l.parts()) != 1 {
+			l.Errorf("the parts are %q, want only that of the other job", l.parts())
+		}
 	})
 }

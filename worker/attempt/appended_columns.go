@@ -5,22 +5,18 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"path"
-	"slices"
-	"strings"
 	"sync"
 
 	"fletch/engine/exec"
-	"fletch/engine/plan/where"
-	"fletch/fault"
+	"fletch/internal/files/columns"
 	"fletch/internal/plan"
 	"fletch/storage"
 )
 
 // columnComparer is the writer of a format with columns: see fletch/format/internal/drift.
 type columnComparer interface {
-	// CompareColumns says why the writer's columns don't fit those of an earlier part, or returns "". It blocks.
-	CompareColumns(name string, part *io.SectionReader) (string, error)
+	// CompareColumns says how the writer's columns differ from those of an earlier part. It blocks.
+	CompareColumns(name string, part *io.SectionReader) (columns.Changes, error)
 }
 
 // columnChecks holds the sinks whose columns fit their outputs, so that a process compares them once for a job.
@@ -58,53 +54,30 @@ func (r *run) checkAppendedColumns(sink int, writer exec.Writer) error {
 	})
 }
 
-// maxLacking is how many missing members an error names.
-const maxLacking = 8
-
-const otherColumnsAdvice = "keep the earlier columns and make new ones Optionals, or write to another directory; " +
-	"to change the columns, first convert the directory with sink.Replace() and sink.CopyOf"
-
 func compareWithLatest(ctx context.Context, g *plan.Graph, sink int, writer columnComparer) error {
-	to, redone := g.Nodes[sink].Sink, ""
+	to, redone := *g.Nodes[sink].Sink, ""
 	if g.Repair() == plan.Redo {
 		redone = g.Run.ID
 	}
 	output, _ := plan.SplitOptions(to.Path)
-	part, err := storage.OpenLatestPart(ctx, *to, redone)
+	part, err := storage.OpenLatestPart(ctx, to, redone)
 	if err != nil {
-		return fmt.Errorf("open the latest part of %s, to compare its columns: %w", output, err)
+		return fmt.Errorf("compare the columns with those of %s: %w", output, err)
 	}
 	if part == nil {
 		return nil
 	}
 	defer part.Close()
-	name := part.Name
-	changes, err := writer.CompareColumns(name, io.NewSectionReader(part, 0, part.Size()))
-	if err != nil {
-		return fmt.Errorf("compare the columns with %s in %s: %w; if that part is damaged, restore or delete it",
-			name, output, err)
+	if err := columns.CompareDirectories(part.Name, to.By).Refuse(to, part.Name); err != nil {
+		return err
 	}
-	// The stored members may be those of the run that is being redone.
-	isKept := func(member string) bool { return slices.Contains(to.Members, member) }
-	if lacking := slices.DeleteFunc(part.Members, isKept); changes == "" && redone == "" && len(lacking) > 0 {
-		changes = "it lacks " + quoteColumns(lacking[:min(len(lacking), maxLacking)])
-	}
-	if by := partitionColumns(name); !slices.Equal(by, to.By) {
-		changes = fmt.Sprintf("it changes the columns of sink.By from %q to %q", by, to.By)
-	}
-	if changes == "" {
+	changes, err := writer.CompareColumns(part.Name, io.NewSectionReader(part, 0, part.Size()))
+	switch {
+	case part.IsForeign && !changes.MayRename(): // other programs add columns, and have their own types and dialects
 		return nil
+	case err != nil:
+		return fmt.Errorf("compare the columns with %s in %s: %w; if that part is damaged, restore or delete it",
+			part.Name, output, err)
 	}
-	return fault.WithClass(fault.Permanent, fmt.Errorf("the job can't append other columns to %s than %s has: %s: %s",
-		output, name, changes, otherColumnsAdvice))
-}
-
-// partitionColumns returns the columns in the directories of a part's name.
-func partitionColumns(part string) (columns []string) {
-	for directory := range strings.SplitSeq(path.Dir(part), "/") {
-		if column, _, ok := strings.Cut(directory, "="); ok {
-			columns = append(columns, where.Unescape(column))
-		}
-	}
-	return columns
+	return changes.Refuse(to, part.Name)
 }

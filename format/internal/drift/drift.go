@@ -4,11 +4,10 @@
 package drift
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	"fletch/internal/data/convert"
+	"fletch/internal/files/columns"
 )
 
 // Column is a column of a file that has a schema.
@@ -42,8 +41,8 @@ func List(name string, element Column) Column {
 	return element
 }
 
-func index(columns []Column, name string) int {
-	return slices.IndexFunc(columns, func(c Column) bool { return c.Name == name })
+func index(all []Column, name string) int {
+	return slices.IndexFunc(all, func(c Column) bool { return c.Name == name })
 }
 
 // Unread returns the paths of the stored columns that none of the fields reads.
@@ -71,73 +70,26 @@ func Unread(stored, fields []Column) (paths []string) {
 	return paths
 }
 
-// Compare says how the written columns differ from the stored ones, apart from their order and new nullable ones.
-func Compare(stored, written []Column) string {
-	var c changes
-	c.compare("", stored, written)
-	return c.String()
+// Compare says how the written columns differ from the stored ones, apart from their order.
+func Compare(stored, written []Column) (c columns.Changes) {
+	compare(&c, "", stored, written)
+	return c
 }
 
-// changes holds a phrase for each column that differs.
-type changes struct{ added, addedNullable, removed, retyped []string }
-
-func (c *changes) compare(prefix string, stored, written []Column) {
+func compare(c *columns.Changes, prefix string, stored, written []Column) {
 	for _, now := range written {
 		switch i := index(stored, now.Name); {
 		case i < 0:
-			c.add(prefix+now.Name, now.Nullable)
+			c.Add(prefix+now.Name, now.Nullable)
 		case stored[i].Type != now.Type:
-			c.retype(prefix+now.Name, stored[i].Type, now.Type)
+			c.Retype(prefix+now.Name, stored[i].Type, now.Type)
 		default:
-			c.compare(prefix+now.Name+".", stored[i].Fields, now.Fields)
+			compare(c, prefix+now.Name+".", stored[i].Fields, now.Fields)
 		}
 	}
 	for _, was := range stored {
 		if index(written, was.Name) < 0 {
-			c.remove(prefix + was.Name)
+			c.Remove(prefix + was.Name)
 		}
 	}
-}
-
-func (c *changes) add(path string, nullable bool) {
-	if nullable {
-		note(&c.addedNullable, "%.60q", path)
-	} else {
-		note(&c.added, "%.60q", path)
-	}
-}
-
-func (c *changes) remove(path string) { note(&c.removed, "%.60q", path) }
-
-func (c *changes) retype(path, was, now string) {
-	note(&c.retyped, "%.60q from %s to %s", path, was, now)
-}
-
-// maxListed is how many changes of each kind an error names.
-const maxListed = 8
-
-func note(list *[]string, format string, args ...any) {
-	switch phrase := fmt.Sprintf(format, args...); {
-	case slices.Contains(*list, phrase):
-	case len(*list) < maxListed:
-		*list = append(*list, phrase)
-	case len(*list) == maxListed:
-		*list = append(*list, "...")
-	}
-}
-
-func (c *changes) String() string {
-	var clauses []string
-	add := func(verb string, phrases []string) {
-		if len(phrases) > 0 {
-			clauses = append(clauses, "it "+verb+" "+strings.Join(phrases, ", "))
-		}
-	}
-	add("adds", c.added)
-	if len(c.added) == 0 && len(c.removed) > 0 { // one of them may be the new name
-		add("adds", c.addedNullable)
-	}
-	add("lacks", c.removed)
-	add("changes", c.retyped)
-	return strings.Join(clauses, "; ")
 }

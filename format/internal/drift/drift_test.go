@@ -62,7 +62,7 @@ func TestCompare(t *testing.T) {
 		{nil, ints("a b c d e f g h i j"), `it adds "a", "b", "c", "d", "e", "f", "g", "h", ...`},
 		{ints(long + "more \x1b"), nil, `it lacks "` + long + `", "\x1b"`},
 	} {
-		if got := Compare(c.stored, c.written); got != c.want {
+		if got := Compare(c.stored, c.written).String(); got != c.want {
 			t.Errorf("%v to %v: got %s, want %s", c.stored, c.written, got, c.want)
 		}
 	}

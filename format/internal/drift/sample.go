@@ -10,6 +10,7 @@ import (
 
 	"fletch/format/internal/jsontext"
 	"fletch/internal/data/convert"
+	"fletch/internal/files/columns"
 )
 
 const (
@@ -20,7 +21,7 @@ const (
 // Sample compares records of a file without a schema with the fields that a job writes. It reports only what these
 // fields can't have produced. The zero value is ready for use.
 type Sample struct {
-	changes  changes
+	changes  columns.Changes
 	present  map[string]bool // by the path of a field: whether any record has it
 	nullable map[string]bool // by the path of a field
 }
@@ -49,7 +50,7 @@ func (s *Sample) Names(prefix string, stored []string, fields []arrow.Field) {
 		delete(others, f.Name)
 	}
 	for _, name := range slices.Sorted(maps.Keys(others)) {
-		s.changes.remove(prefix + name)
+		s.changes.Remove(prefix + name)
 	}
 }
 
@@ -59,7 +60,7 @@ func (s *Sample) Unfit(f arrow.Field) {
 	if t, ok := f.Type.(*arrow.StructType); ok && jsontext.IsTime(t) {
 		now = "time"
 	}
-	s.changes.retype(f.Name, "another type", now)
+	s.changes.Retype(f.Name, "another type", now)
 }
 
 // JSON compares a JSON value with a field, whose name is empty for a whole record.
@@ -80,7 +81,7 @@ func (s *Sample) value(path string, value any, f arrow.Field) {
 		return
 	}
 	if was, now := kindOf(value), writtenKind(f); was != now && (was != "integer" || now != "number") {
-		s.changes.retype(path, was, now)
+		s.changes.Retype(path, was, now)
 		return
 	}
 	switch value := value.(type) {
@@ -151,11 +152,11 @@ func writtenKind(f arrow.Field) string {
 }
 
 // Changes is like Compare.
-func (s *Sample) Changes() string {
+func (s *Sample) Changes() columns.Changes {
 	for _, path := range slices.Sorted(maps.Keys(s.present)) {
 		if !s.present[path] {
-			s.changes.add(path, s.nullable[path])
+			s.changes.Add(path, s.nullable[path])
 		}
 	}
-	return s.changes.String()
+	return s.changes
 }

@@ -68,7 +68,7 @@ func TestSampleOfJSON(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if got := s.Changes(); got != want {
+		if got := s.Changes().String(); got != want {
 			t.Errorf("%s: got %s, want %s", records, got, want)
 		}
 	}
@@ -91,7 +91,7 @@ func TestSampleOfAHeader(t *testing.T) {
 		s.Unfit(f)
 	}
 	want := `it adds "id"; it lacks "old"; it changes "at" from another type to time, "paid" from another type to bool`
-	if got := s.Changes(); got != want {
+	if got := s.Changes().String(); got != want {
 		t.Errorf("got %s", got)
 	}
 }

@@ -62,6 +62,9 @@ func AdviceForJSON(codec *batch.RowCodec) string {
 // Write sets and returns the codec of a sink in a format with columns. The error is one that To reports.
 func Write(t reflect.Type, out *Sink, options []sink.Option) (_ *batch.RowCodec, err error) {
 	out.Codec, err = codecOf(t, columns{natural: isNatural(options), writing: true}, nil)
+	if err == nil && !out.Location.Table {
+		SetMembers(out, options)
+	}
 	return out.Codec, err
 }
 

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -118,14 +119,19 @@ func (c *Commit) CheckPartitions(ctx context.Context, files []plan.Written) erro
 	return nil
 }
 
-// CheckCompatible is m.CheckCompatible, except that a rebuild may write any parts: it keeps no earlier one.
+// CheckCompatible refuses parts that could not be read together with those of a manifest. A rebuild may write any,
+// because it keeps no earlier one. The tasks of a redo compare its columns, because the manifest may show those that
+// it replaces.
 func CheckCompatible(m manifest.Manifest, path string, loc plan.Location) error {
-	mismatch := m.CheckCompatible(path, loc)
+	mismatch := cmp.Or(m.CheckCompatible(path, loc), m.CheckColumns(loc))
 	if mismatch == nil {
 		return nil
 	}
-	if p, err := proposalIn(loc); err != nil || p != nil && p.Repair == plan.Rebuild {
+	switch p, err := proposalIn(loc); {
+	case err != nil || p != nil && p.Repair == plan.Rebuild:
 		return err
+	case p != nil && p.Repair == plan.Redo:
+		return m.CheckCompatible(path, loc)
 	}
 	return mismatch
 }

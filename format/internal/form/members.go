@@ -1,0 +1,43 @@
+package form
+
+import (
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/engine/plan"
+	"fletch/format/internal/jsontext"
+	"fletch/format/sink"
+	"fletch/internal/data/convert"
+)
+
+// SetMembers makes a sink, which has its codec, store the paths of its columns for later appends. A new output needs
+// them only if its parts may not show them all.
+func SetMembers(out *Sink, options []sink.Option) {
+	var paths []string
+	var omits bool
+	var walk func(prefix string, fields []arrow.Field)
+	walk = func(prefix string, fields []arrow.Field) {
+		for _, f := range fields {
+			paths = append(paths, prefix+f.Name)
+			omits = omits || jsontext.Marked(f, convert.Omittable)
+			walk(prefix+f.Name+".", membersOf(f))
+		}
+	}
+	walk("", out.Codec.Schema().Fields())
+	if to := sink.Apply(*out, options...).Location; omits || to.Mode == plan.Append || to.CopyOf != "" {
+		out.Location.Members = paths
+	}
+}
+
+// membersOf returns the fields of the structs in a column, also within lists.
+func membersOf(f arrow.Field) []arrow.Field {
+	if inner, ok := jsontext.Boxed(f); ok {
+		return membersOf(inner)
+	}
+	if list, ok := f.Type.(arrow.ListLikeType); ok {
+		return membersOf(list.ElemField())
+	}
+	if object, ok := f.Type.(*arrow.StructType); ok && !jsontext.IsTime(object) {
+		return object.Fields()
+	}
+	return nil
+}
