@@ -1,6 +1,10 @@
 package state
 
 import (
+	"maps"
+	"slices"
+	"strings"
+
 	"fletch/fault"
 	"fletch/internal/diag/vote"
 )
@@ -12,8 +16,9 @@ func (j *Job) countVotes(c *Commit) *Job {
 	if j.Status.Ended() || !s.Complete() {
 		return j
 	}
-	if message := vote.Failure(s.addCounters(nil), s.Len()); message != "" {
-		return j.failAt(c, fault.User, cut(message, maxMessage))
+	texts := vote.Unanimous(s.addCounters(nil), vote.Fail, func(int) int { return s.Len() })
+	if len(texts) == 0 {
+		return j
 	}
-	return j
+	return j.failAt(c, fault.User, cut(strings.Join(slices.Sorted(maps.Keys(texts)), "\n"), maxMessage))
 }

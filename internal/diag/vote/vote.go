@@ -96,60 +96,36 @@ func (v *Votes) AddTo(counters map[string]int64, kind Kind, stage int) {
 	}
 }
 
-// Failure returns the message with which all tasks of a stage have voted to fail the job, or an empty one. sums are
-// those of the tasks' counters.
-func Failure(sums map[string]int64, tasks int) string {
-	texts := Unanimous(sums, Fail, func(int) int { return tasks })
-	return strings.Join(slices.Sorted(maps.Keys(texts)), "\n")
-}
-
 // Unanimous returns the most common text of each topic on which all tasks of its stage have voted, and their number.
+// sums are those of the tasks' counters.
 func Unanimous(sums map[string]int64, kind Kind, tasks func(stage int) int) map[string]int64 {
-	all := polls{}
-	for name, n := range sums {
-		if head, text, ok := strings.Cut(name, ": "); ok && kind.Has(head) {
-			all.add(head[len(kind)+len("/"):], text, n)
-		}
+	type poll struct {
+		stage int
+		topic topic
 	}
-	return all.unanimous(tasks)
-}
-
-// polls are the votes of a job's tasks on each topic.
-type polls map[pollID][]ballot
-
-type pollID struct{ stage, node, topic string }
-
-// ballot is the votes of n tasks.
-type ballot struct {
-	text string
-	n    int64
-}
-
-// add adds the sum of a counter. id is STAGE/OPERATOR/TOPICS.
-func (p polls) add(id, text string, n int64) {
-	stage, rest, _ := strings.Cut(id, "/")
-	node, topics, _ := strings.Cut(rest, "/")
-	for name := range strings.SplitSeq(topics, ",") {
-		id := pollID{stage, node, name}
-		p[id] = append(p[id], ballot{text, n})
-	}
-}
-
-func (p polls) unanimous(tasks func(stage int) int) map[string]int64 {
-	texts := map[string]int64{}
-	for id, ballots := range p {
-		var sum int64
-		for _, b := range ballots {
-			sum += b.n
-		}
-		stage, err := strconv.Atoi(id.stage)
-		if err != nil || sum != int64(tasks(stage)) {
+	polls := map[poll]map[string]int64{} // the number of votes for each text
+	for counter, n := range sums {
+		head, text, _ := strings.Cut(counter, ": ")
+		var p poll
+		var names string
+		//nolint:errcheck // the names may be empty
+		if found, _ := fmt.Sscanf(head, string(kind)+"/%d/%d/%s", &p.stage, &p.topic.node, &names); found < 2 {
 			continue
 		}
-		if name, err := unescape(id.topic); err == nil {
-			if text := mostCommon(ballots); text != "" {
-				texts[Shorten(strings.ReplaceAll(Shorten(text), placeholder, Shorten(name)))] += sum
+		for name := range strings.SplitSeq(names, ",") {
+			p.topic.name = name
+			if polls[p] == nil {
+				polls[p] = map[string]int64{}
 			}
+			polls[p][text] += n
+		}
+	}
+	texts := map[string]int64{}
+	for p, votes := range polls {
+		text, voters := mostCommon(votes)
+		name, err := unescape(p.topic.name)
+		if err == nil && text != "" && voters == int64(tasks(p.stage)) {
+			texts[Shorten(strings.ReplaceAll(Shorten(text), placeholder, Shorten(name)))] += voters
 		}
 	}
 	return texts
@@ -161,17 +137,14 @@ func unescape(name string) (string, error) {
 }
 
 // mostCommon ignores empty texts, and breaks ties by the order of the texts.
-func mostCommon(ballots []ballot) (best string) {
-	counts := map[string]int64{}
-	for _, b := range ballots {
-		if b.text == "" {
-			continue
-		}
-		if counts[b.text] += b.n; counts[b.text] > counts[best] || counts[b.text] == counts[best] && b.text < best {
-			best = b.text
+func mostCommon(votes map[string]int64) (best string, voters int64) {
+	for _, text := range slices.Sorted(maps.Keys(votes)) {
+		voters += votes[text]
+		if best == "" || votes[text] > votes[best] {
+			best = text
 		}
 	}
-	return best
+	return best, voters
 }
 
 // Shorten limits the length of a text, and makes it valid UTF-8, as the names of counters must be.

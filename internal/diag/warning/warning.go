@@ -53,22 +53,18 @@ func (s *Set) Add(node int, text string) {
 	}
 }
 
-// Vote adds a warning that is shown only if every task of the stage votes on its topic. An empty text agrees with the others.
-// In the text, {topic} stands for the topic.
-func (s *Set) Vote(node int, name, text string) {
+// Vote adds a warning or a failure that counts only if every task of the stage votes on its topic: see vote.Votes.Add.
+func (s *Set) Vote(kind vote.Kind, node int, name, text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.votes.Add(node, url.QueryEscape(name), text)
+	votes := &s.votes
+	if kind == vote.Fail {
+		votes = &s.failures
+	}
+	votes.Add(node, url.QueryEscape(name), text)
 }
 
-// VoteToFail is like Vote, but the job fails with the text: see vote.Failure.
-func (s *Set) VoteToFail(node int, name, text string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.failures.Add(node, url.QueryEscape(name), text)
-}
-
-// HasVotedToFail reports whether VoteToFail was called.
+// HasVotedToFail reports whether there is such a vote.
 func (s *Set) HasVotedToFail() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
