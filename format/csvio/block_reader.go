@@ -40,21 +40,17 @@ type blockReader struct {
 	*settings
 	scanner *scanner
 
-	bytes       int64            // the size of the records and headers so far
-	files       []plan.FileRange // not yet begun
-	head        *head            // of the current file
-	current     *rangeReader     // of the current file; nil before the first and after the last
-	await, join func() (chunk, error)
-	pending     bool        // await and join belong to a read whose result was not taken
-	incomplete  bool        // the last text did not hold a whole record
-	guess       bool        // it is not proven where the records of the range begin
-	skipping    *input.Long // the line whose end has not been read yet, or nil
-	buf         []byte      // holds rest
-	rest        []byte      // the end of the last text: the beginning of a record
-	text        *input.Hold // the memory of buf
-	ahead       *input.Hold // the memory of the buffer that is being filled
-	size        int         // how much the pending read was asked for
-	spare       [][]byte
+	bytes      int64            // the size of the records and headers so far
+	files      []plan.FileRange // not yet begun
+	current    *rangeReader     // of the current file; nil before the first and after the last
+	reading    input.Ahead[chunk]
+	incomplete bool        // the last text did not hold a whole record
+	skipping   *input.Long // the line whose end has not been read yet, or nil
+	buf        []byte      // holds rest
+	rest       []byte      // the end of the last text: the beginning of a record
+	text       *input.Hold // the memory of buf
+	ahead      *input.Hold // the memory of the buffer that is being filled
+	spare      [][]byte
 }
 
 func newBlockReader(files []plan.FileRange, r *settings) *blockReader {
@@ -68,7 +64,7 @@ func newBlockReader(files []plan.FileRange, r *settings) *blockReader {
 type block struct {
 	in      plan.FileRange
 	from    *rangeReader
-	guess   bool  // it is not proven where the records of the range begin
+	guess   bool  // see rangeReader
 	head    *head // of the file
 	start   int64 // offset of the text
 	text    []byte
@@ -84,17 +80,9 @@ func (b *blockReader) next() (block, error) {
 		b.nextFile()
 	}
 	for b.current != nil {
-		p, err := b.await()
+		p, err := b.reading.Await()
 		if err != nil {
 			return block{}, err
-		}
-		b.pending = false
-		if p.missing > 0 {
-			if err := p.wanting.Await(p.missing, p.purpose); err != nil {
-				return block{}, err
-			}
-			b.read(b.size)
-			continue
 		}
 		found, err := b.take(p)
 		if err != nil || found.end > 0 || found.wrong != nil {
@@ -107,15 +95,14 @@ func (b *blockReader) next() (block, error) {
 // take scans a chunk together with the rest of the text before it, and starts the next read.
 func (b *blockReader) take(p chunk) (block, error) {
 	s := b.current
-	if p.head != nil {
-		b.head, b.guess = p.head, p.guess
-		b.scanner.begin(p.head)
+	if b.scanner.head != s.head { // the range's first chunk
+		b.scanner.begin(s.head)
 		b.scanner.leading = b.noHeader && s.in.Offset == 0
 		if s.in.Offset == 0 {
 			b.bytes += p.start
 		}
 	}
-	found := block{in: s.in, from: s, guess: b.guess, head: b.head}
+	found := block{in: s.in, from: s, guess: s.guess, head: s.head}
 	var err error
 	if found.text, found.start, err = b.joinRest(p); err != nil {
 		return block{}, err
@@ -139,7 +126,7 @@ func (b *blockReader) take(p chunk) (block, error) {
 			return block{}, err
 		}
 		b.nextFile()
-	case !b.pending:
+	case !b.reading.Pending():
 		n := input.OverrunBytes
 		if within || b.skipping != nil {
 			n = b.readSize
@@ -246,10 +233,7 @@ func (b *blockReader) skip(of block) error {
 	if b.current != of.from {
 		return nil
 	}
-	if b.pending {
-		b.join() //nolint:errcheck // the result is not needed
-		b.pending = false
-	}
+	b.reading.Discard()
 	b.rest, b.incomplete = nil, false
 	err := of.from.close()
 	b.nextFile()
@@ -263,9 +247,7 @@ func (b *blockReader) read(n int) {
 		buf, b.spare = b.spare[last], b.spare[:last]
 	}
 	s := b.current
-	b.size = n
-	b.await, b.join = b.start(func() (chunk, error) { return s.next(buf, n) })
-	b.pending = true
+	b.reading.Begin(b.start, func() (chunk, error) { return s.next(buf, n) })
 }
 
 // close waits for a read in progress.
@@ -273,10 +255,7 @@ func (b *blockReader) close() error {
 	if b.scanner.hidesRecord && b.onComment != nil {
 		b.onComment()
 	}
-	if b.pending {
-		b.join() //nolint:errcheck // after close, neither the result nor its error matters
-		b.pending = false
-	}
+	b.reading.Discard()
 	b.text.Release()
 	b.ahead.Release()
 	if b.current == nil {

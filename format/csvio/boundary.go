@@ -60,11 +60,6 @@ func newBoundary(s *rangeReader) *boundary {
 	return b
 }
 
-// memoryError is the number of bytes that are missing to find a record.
-type memoryError int64
-
-func (memoryError) Error() string { return "not enough memory to find the next record" }
-
 // find returns where the first record begins that begins at from or later. If guessed is true, this is not proven.
 func (b *boundary) find(from int64) (start int64, guessed bool, err error) {
 	for back := b.lookBack; ; back = max(8*back, 64) {
@@ -244,8 +239,8 @@ func (b *boundary) view(at int64, least, n int) ([]byte, error) {
 		return nil, err
 	}
 	n = int(min(int64(max(least, n)), b.file.Size()-at))
-	if missing := b.hold.Grow(n); missing > 0 {
-		return nil, memoryError(missing)
+	if err := b.hold.Need(n, input.Position(b.in.Path, b.in.Offset)+": to find the next record"); err != nil {
+		return nil, err
 	}
 	if n+padding > cap(b.text) {
 		b.text = bufpool.Unzeroed(n + padding)

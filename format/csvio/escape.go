@@ -144,7 +144,7 @@ func (b *blockReader) checkEscapes() error {
 	switch {
 	case seen && b.onEscapes != nil:
 		b.onEscapes()
-	case doubtful && !b.sample && !b.head.isOwn():
+	case doubtful && !b.sample && !s.head.isOwn():
 		return fault.WithClass(fault.User, fmt.Errorf(`%s: quoted fields may have backslash escapes, as Spark writes them: `+
 			`give Read the option csvio.Escape('\\'), or csvio.Escape('"') if backslashes are plain characters`,
 			b.current.in.Path))

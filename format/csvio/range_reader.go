@@ -1,7 +1,6 @@
 package csvio
 
 import (
-	"errors"
 	"fmt"
 	"sync"
 
@@ -29,6 +28,7 @@ type rangeReader struct {
 	// beginning is the text read from the beginning of the file. It is nil once the range's first record is known.
 	beginning *beginning
 	head      *head // nil until it is known
+	guess     bool  // it is not proven where the records of the range begin
 	end       int64 // records that begin at this offset or later belong to other ranges
 }
 
@@ -42,13 +42,6 @@ type chunk struct {
 	text  []byte // in buf, after at least headroom bytes and before the padding
 	start int64  // offset of the text
 	last  bool   // the file ends with it, or none of its records is in the range
-	guess bool   // of a range's first chunk: it is not proven where its records begin
-	head  *head  // of a range's first chunk; nil in the others
-	// If missing is not zero, there is no text. The caller must add this number of bytes to wanting and call next
-	// again.
-	missing int64
-	wanting *input.Hold
-	purpose string // what the missing bytes are for
 }
 
 // beginning is the text at the beginning of a file.
@@ -62,13 +55,16 @@ type beginning struct {
 // next reads up to n bytes into buf, or into a larger buffer if necessary. A range's first chunk may have any size. It
 // begins with a record.
 func (s *rangeReader) next(buf []byte, n int) (chunk, error) {
+	if len(buf) < headroom+n+padding {
+		buf = bufpool.Unzeroed(headroom + n + padding)
+	}
 	if s.file == nil {
 		if err := s.open(buf, n); err != nil {
 			return chunk{}, err
 		}
 	}
-	if missing := s.zip.Grow(s.file.Window()); missing > 0 {
-		return chunk{missing: missing, wanting: s.zip, purpose: s.in.Path + ": to decompress it"}, nil
+	if err := s.zip.Need(s.file.Window(), s.in.Path+": to decompress it"); err != nil {
+		return chunk{}, err
 	}
 	if s.beginning != nil {
 		return s.first(n)
@@ -76,15 +72,7 @@ func (s *rangeReader) next(buf []byte, n int) (chunk, error) {
 	if pos := s.file.Pos(); pos < s.end {
 		n = int(min(int64(n), s.end-pos))
 	}
-	return s.read(buf, n)
-}
-
-// read reads the next n bytes, or the remainder of the file.
-func (s *rangeReader) read(buf []byte, n int) (chunk, error) {
 	s.alive()
-	if len(buf) < headroom+n+padding {
-		buf = bufpool.Unzeroed(headroom + n + padding)
-	}
 	p := chunk{buf: buf, start: s.file.Pos()}
 	n, eof, err := s.file.Fill(buf[headroom : headroom+n])
 	p.text, p.last = pad(buf[headroom:headroom+n]), eof
@@ -107,9 +95,6 @@ func (s *rangeReader) open(buf []byte, n int) error {
 	}
 	s.file = &peekedFile{File: f, peeked: s.peeked}
 	s.in.Offset, s.end = f.Range()
-	if len(buf) < headroom+n+padding {
-		buf = bufpool.Unzeroed(headroom + n + padding)
-	}
 	if s.in.Offset > 0 {
 		n = input.OverrunBytes
 	}
@@ -118,49 +103,39 @@ func (s *rangeReader) open(buf []byte, n int) error {
 }
 
 // first reads the file's columns and finds the range's first record.
-func (s *rangeReader) first(n int) (chunk, error) {
-	var p chunk
+func (s *rangeReader) first(n int) (p chunk, err error) {
+	b := s.beginning
 	if s.head == nil {
-		var err error
-		if p, err = s.readHead(); err != nil || p.missing > 0 {
-			return p, err
-		}
-		s.beginning.hold.Release()
-	}
-	start, guess := s.head.records, false
-	if s.in.Offset == 0 {
-		s.beginning = nil
-		p.text, p.start, p.head = p.text[start:], start, s.head
-		return p, nil
-	}
-	if s.in.Offset > start {
-		var err error
-		start, guess, err = newBoundary(s).find(s.in.Offset)
-		if missing, ok := errors.AsType[memoryError](err); ok {
-			return chunk{missing: int64(missing), wanting: s.beginning.hold, purpose: input.Position(s.in.Path, s.in.Offset) + ": to find the next record"}, nil
-		}
-		if err != nil {
+		if p, err = s.readHead(); err != nil {
 			return chunk{}, err
 		}
+		b.hold.Release()
 	}
-	s.beginning.hold.Release()
-	buf := s.beginning.buf
+	start := s.head.records
+	if s.in.Offset > start {
+		if start, s.guess, err = newBoundary(s).find(s.in.Offset); err != nil {
+			return chunk{}, err
+		}
+		b.hold.Release()
+	}
 	s.beginning = nil
-	if start >= s.end {
-		return chunk{buf: buf, last: true}, nil
+	switch {
+	case s.in.Offset == 0:
+		p.text, p.start = p.text[start:], start
+		return p, nil
+	case start >= s.end:
+		return chunk{buf: b.buf, last: true}, nil
 	}
 	s.file.SkipTo(start)
-	p, err := s.next(buf, n)
-	p.head, p.guess = s.head, guess
-	return p, err
+	return s.next(b.buf, n)
 }
 
 // readHead reads the beginning of the file until it has the whole first record.
 func (s *rangeReader) readHead() (chunk, error) {
 	for b := s.beginning; ; b.more = b.size {
 		if need := headroom + b.size + b.more + padding; need > len(b.buf) {
-			if missing := b.hold.Grow(need); missing > 0 {
-				return chunk{missing: missing, wanting: b.hold, purpose: s.in.Path + ": to read the first record"}, nil
+			if err := b.hold.Need(need, s.in.Path+": to read the first record"); err != nil {
+				return chunk{}, err
 			}
 			grown := bufpool.Unzeroed(need)
 			copy(grown, b.buf[:min(len(b.buf), headroom+b.size)])

@@ -41,10 +41,11 @@ type scanner struct {
 	// weighsEscapes is set if no option says whether a backslash escapes a quote.
 	weighsEscapes bool
 	// Of the file that the text is from:
-	escape       byte // see options.escapeChar
-	guessEscapes bool // its beginning does not say that either: see parse
-	sawEscapes   bool // a record has parsed only with escapes
-	required     int  // see head.required
+	head         *head // nil while it is being read
+	escape       byte  // see options.escapeChar
+	guessEscapes bool  // its beginning does not say that either: see parse
+	sawEscapes   bool  // a record has parsed only with escapes
+	required     int   // see head.required
 	delimiter    byte
 	wanted       []int // by column: the index of its fields in spans, or ignored or surplus
 	escapes      evidence
@@ -78,6 +79,7 @@ func newScanner(r *settings, columns int) *scanner {
 
 // begin prepares the scanner for a range of a file.
 func (s *scanner) begin(h *head) {
+	s.head = h
 	s.delimiter = h.delimiter
 	s.wanted = h.wanted
 	s.escape = h.escapeChar()

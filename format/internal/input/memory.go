@@ -42,6 +42,23 @@ func (h *Hold) Grow(size int) (missing int64) {
 	return 0
 }
 
+// Need is Grow for the reads of an Ahead. These return its error, and are repeated once the memory has been taken.
+func (h *Hold) Need(size int, purpose string) error {
+	if missing := h.Grow(size); missing > 0 {
+		return &shortage{h, missing, purpose}
+	}
+	return nil
+}
+
+// shortage is the error of Need. It has the arguments of Await.
+type shortage struct {
+	hold    *Hold
+	missing int64
+	purpose string
+}
+
+func (s *shortage) Error() string { return s.purpose + ", memory is missing" }
+
 // Await takes n bytes and waits for them. It must be called on the task's coroutine. If the task can never get that
 // much, the error begins with purpose.
 func (h *Hold) Await(n int64, purpose string) error {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 
 	"fletch/engine/exec"
-	"fletch/format/internal/input"
 	"fletch/storage/content"
 )
 
@@ -41,20 +40,16 @@ func (in *rangeReader) beginChunks(from, first int64) error {
 }
 
 // nextChunk is next for Config.Chunked.
-func (in *rangeReader) nextChunk(rest []byte, hold *input.Hold) (Block, error) {
-	start := in.file.Pos() - int64(len(rest))
-	n, missing := in.reserve(len(rest), hold)
-	if missing > 0 {
-		return Block{rest: rest, hold: hold, missing: missing, wanting: hold, purpose: input.Position(in.in.Path, start) + ": to read the line"}, nil
-	}
-	buf, last, err := in.read(rest, n)
-	if err != nil && (len(rest) == 0 || exec.DamageOf(err) == nil) { // rest may have whole records, and the damage comes again
+func (in *rangeReader) nextChunk() (Block, error) {
+	last, err := in.read()
+	if err != nil && (len(in.rest) == 0 || exec.DamageOf(err) == nil) { // rest may have whole records, and the damage comes again
 		return Block{}, err
 	}
-	b := Block{Range: in.span, Start: start, Text: buf, Last: last, MemberEnds: in.file.MemberEnds(), hold: hold}
-	if !last && bytes.IndexByte(buf, '\n') >= 0 { // which is much faster than LastIndexByte if there is none
-		n := bytes.LastIndexByte(buf, '\n') + 1
-		b.Text, b.rest = buf[:n:n], buf[n:]
+	n := len(in.rest)
+	if !last && bytes.IndexByte(in.rest, '\n') >= 0 { // which is much faster than LastIndexByte if there is none
+		n = bytes.LastIndexByte(in.rest, '\n') + 1
 	}
+	b := in.take(n, last)
+	b.Range, b.MemberEnds = in.span, in.file.MemberEnds()
 	return b, nil
 }

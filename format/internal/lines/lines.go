@@ -53,23 +53,15 @@ type Block struct {
 	MemberEnds []int64
 
 	long *input.Long // replaces the text
-	rest []byte      // the beginning of a line that the next block completes
-	hold *input.Hold // the memory of the buffer
-	// If missing is not zero, the block has no lines. The caller must add this number of bytes to wanting, which is
-	// hold or the memory for decompression, and then read the next block from rest.
-	missing int64
-	wanting *input.Hold
-	purpose string // what the missing bytes are for
 }
 
 // Reader returns the blocks of a split. It reads the next one while the caller works on the current one.
 type Reader struct {
 	Config
-	files       []plan.FileRange // not yet begun
-	file        *rangeReader     // with a read in progress; nil before the first file and after the last
-	await, join func() (Block, error)
-	hold        *input.Hold // the memory of the buffer that is being filled
-	lastHold    *input.Hold // the memory of the last block
+	files    []plan.FileRange // not yet begun
+	file     *rangeReader     // with a read in progress; nil before the first file and after the last
+	ahead    input.Ahead[Block]
+	lastHold *input.Hold // the memory of the last block
 }
 
 // NewReader returns a reader of the files of a split.
@@ -85,28 +77,21 @@ func (r *Reader) Next() (Block, error) {
 		r.nextFile()
 	}
 	for r.file != nil {
-		b, err := r.await()
+		b, err := r.ahead.Await()
 		if err != nil {
 			return Block{}, err
 		}
-		if b.missing > 0 {
-			if err := b.wanting.Await(b.missing, b.purpose); err != nil {
-				return Block{}, err
-			}
-			r.readAhead(b.rest, b.hold)
-			continue
-		}
-		r.lastHold = b.hold
+		r.lastHold = r.file.hold
 		b.In = r.file.in
 		if !b.Last {
-			r.readAhead(b.rest, input.NewHold(r.Memory))
+			r.readAhead()
 		} else if err := r.file.close(); err != nil {
 			return Block{}, err
 		} else {
 			r.nextFile()
 		}
 		if b.long != nil {
-			b.hold.Release()
+			r.lastHold.Release()
 			if err := r.Long(b.long); err != nil {
 				return Block{}, err
 			}
@@ -124,15 +109,14 @@ func (r *Reader) nextFile() {
 	if len(r.files) > 0 {
 		r.file = &rangeReader{Config: &r.Config, in: r.files[0], zip: input.NewHold(r.Memory)}
 		r.files = r.files[1:]
-		r.readAhead(nil, input.NewHold(r.Memory))
+		r.readAhead()
 	}
 }
 
-// readAhead starts to read the block that begins with rest. hold takes the memory of its buffer.
-func (r *Reader) readAhead(rest []byte, hold *input.Hold) {
-	in := r.file
-	r.hold = hold
-	r.await, r.join = r.Start(func() (Block, error) { return in.next(rest, hold) })
+// readAhead starts to read the next block of the file.
+func (r *Reader) readAhead() {
+	r.file.hold = input.NewHold(r.Memory)
+	r.ahead.Begin(r.Start, r.file.next)
 }
 
 // SkipFile leaves out the rest of the current file. The last block must not have been the file's last.
@@ -140,8 +124,8 @@ func (r *Reader) SkipFile() error {
 	if r.file == nil {
 		return nil
 	}
-	r.join() //nolint:errcheck // neither the result nor its error matters any more
-	r.hold.Release()
+	r.ahead.Discard()
+	r.file.hold.Release()
 	in := r.file
 	r.file = nil
 	return in.close()

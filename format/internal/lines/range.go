@@ -20,20 +20,19 @@ type rangeReader struct {
 	end      int64       // lines that begin at this offset or later belong to other ranges; MaxInt64: none do
 	skipping bool        // the line that began before the range is being skipped
 	span     Range       // of chunks
+	rest     []byte      // the text that was read and is in no block yet
+	hold     *input.Hold // the memory of the next block
 }
 
-// next returns the block that begins with rest, which the previous block left. The block has at least one line, unless
-// it is the last one or memory is missing. hold takes the memory of the block's buffer.
-func (in *rangeReader) next(rest []byte, hold *input.Hold) (Block, error) {
+// next returns the next block. It has at least one line, unless it is the last one.
+func (in *rangeReader) next() (_ Block, err error) {
 	if in.file == nil {
-		f, err := input.Open(in.Context, in.in)
-		if err != nil {
+		if in.file, err = input.Open(in.Context, in.in); err != nil {
 			return Block{}, err
 		}
-		in.file = f
 	}
-	if missing := in.zip.Grow(in.file.Window()); missing > 0 {
-		return Block{rest: rest, hold: hold, missing: missing, wanting: in.zip, purpose: in.in.Path + ": to decompress it"}, nil
+	if err := in.zip.Need(in.file.Window(), in.in.Path+": to decompress it"); err != nil {
+		return Block{}, err
 	}
 	if !in.begun {
 		if err := in.begin(); err != nil {
@@ -41,48 +40,53 @@ func (in *rangeReader) next(rest []byte, hold *input.Hold) (Block, error) {
 		}
 	}
 	if in.Chunked {
-		return in.nextChunk(rest, hold)
+		return in.nextChunk()
 	}
-	buf := rest
 	for {
-		old, beyond := len(buf), in.file.Pos() >= in.end
+		old, beyond := len(in.rest), in.file.Pos() >= in.end
 		if beyond && old == 0 {
-			return Block{Last: true, hold: hold}, nil
+			return Block{Last: true}, nil
 		}
-		n, missing := in.reserve(len(buf), hold)
-		if missing > 0 {
-			where := input.Position(in.in.Path, in.file.Pos()-int64(len(buf)))
-			return Block{rest: buf, hold: hold, missing: missing, wanting: hold, purpose: where + ": to read the line"}, nil
-		}
-		var last bool
-		var err error
-		if buf, last, err = in.read(buf, n); err != nil {
+		last, err := in.read()
+		if err != nil {
 			return Block{}, err
 		}
 		if in.skipping {
-			buf, old = in.skip(buf), 0
+			_, after, ended := bytes.Cut(in.rest, newline)
+			in.rest, old = after, 0
+			in.skipping = !ended
 		}
-		start := in.file.Pos() - int64(len(buf))
 		if beyond {
-			if n := bytes.IndexByte(buf[old:], '\n') + 1; n > 0 {
-				buf, last = buf[:old+n], true // the following lines belong to another range
+			if n := bytes.IndexByte(in.rest[old:], '\n') + 1; n > 0 {
+				return in.take(old+n, true), nil // the following lines belong to another range
 			}
 		}
 		if last {
-			return Block{Start: start, Text: buf, Last: true, hold: hold}, nil
+			return in.take(len(in.rest), true), nil
 		}
-		if n := bytes.LastIndexByte(buf[old:], '\n') + 1; n > 0 {
-			n += old
-			return Block{Start: start, Text: buf[:n:n], rest: buf[n:], hold: hold}, nil
+		if n := bytes.LastIndexByte(in.rest[old:], '\n') + 1; n > 0 {
+			return in.take(old+n, false), nil
 		}
-		if len(buf) > in.MaxLine+1 { // the additional byte may be a carriage return
-			return in.skipLong(input.NewLong(in.in.Path, start, buf, in.MaxLine), hold)
+		if len(in.rest) > in.MaxLine+1 { // the additional byte may be a carriage return
+			return in.skipLong()
 		}
 	}
 }
 
+// take returns the first n bytes of rest as a block.
+func (in *rangeReader) take(n int, last bool) Block {
+	b := Block{Start: in.start(), Text: in.rest[:n], Last: last}
+	in.rest = in.rest[n:]
+	return b
+}
+
+// start returns the offset of rest.
+func (in *rangeReader) start() int64 { return in.file.Pos() - int64(len(in.rest)) }
+
 // skipLong reads to the end of a line that is too long, even beyond the range.
-func (in *rangeReader) skipLong(long *input.Long, hold *input.Hold) (Block, error) {
+func (in *rangeReader) skipLong() (Block, error) {
+	long := input.NewLong(in.in.Path, in.start(), in.rest, in.MaxLine)
+	in.rest = nil
 	if in.Long == nil {
 		return Block{}, TooLong(input.Position(long.File, long.Offset), in.MaxLine)
 	}
@@ -94,7 +98,7 @@ func (in *rangeReader) skipLong(long *input.Long, hold *input.Hold) (Block, erro
 		if line, rest, ended := bytes.Cut(buf[:n], newline); ended || eof {
 			long.Bytes = in.file.Pos() - int64(n-len(line)) - long.Offset
 			in.file.Unread(rest)
-			return Block{long: long, Last: !ended, hold: hold}, nil
+			return Block{long: long, Last: !ended}, nil
 		}
 	}
 	return Block{}, context.Cause(in.Context)
@@ -121,36 +125,26 @@ func (in *rangeReader) begin() error {
 	return nil
 }
 
-// reserve returns how many bytes to read after a buffer of the given size. It adds them to hold. If even a few bytes are
-// not available, it returns how many are missing.
-func (in *rangeReader) reserve(size int, hold *input.Hold) (n int, missing int64) {
-	least, pos := in.Chunk, in.file.Pos()
+// read replaces rest by a copy that continues with the next bytes of the file, and reports whether the file ends there.
+// The copy has room for one more byte.
+func (in *rangeReader) read() (eof bool, err error) {
+	least, size, pos := in.Chunk, len(in.rest), in.file.Pos()
 	border := in.end
 	if pos >= in.end {
 		least, border = int(min(int64(least), max(input.OverrunBytes, pos-in.end))), in.file.Size()
 	}
-	n = int(min(int64(input.ReadSize(least, size, in.MaxLine)), border-pos))
-	if hold.Grow(size+n) == 0 {
-		return n, 0
+	n := int(min(int64(input.ReadSize(least, size, in.MaxLine)), border-pos))
+	if in.hold.Grow(size+n) > 0 {
+		n = min(n, max(least, size/8))
+		if err := in.hold.Need(size+n, input.Position(in.in.Path, in.start())+": to read the line"); err != nil {
+			return false, err
+		}
 	}
-	n = min(n, max(least, size/8))
-	return n, hold.Grow(size + n)
-}
-
-// read returns a copy of buf followed by the next bytes of the file, and whether the file ends there. The copy has room
-// for one more byte.
-func (in *rangeReader) read(buf []byte, n int) (grown []byte, eof bool, err error) {
-	grown = bufpool.Unzeroed(len(buf) + n + 1)
-	copy(grown, buf)
-	got, eof, err := in.file.Fill(grown[len(buf) : len(buf)+n])
-	return grown[:len(buf)+got], eof, err
-}
-
-// skip drops the line that began before the range.
-func (in *rangeReader) skip(buf []byte) []byte {
-	_, rest, ended := bytes.Cut(buf, newline)
-	in.skipping = !ended
-	return rest
+	grown := bufpool.Unzeroed(size + n + 1)
+	copy(grown, in.rest)
+	n, eof, err = in.file.Fill(grown[size : size+n])
+	in.rest = grown[:size+n]
+	return eof, err
 }
 
 // close releases everything that is open. It must not be called while next runs.
