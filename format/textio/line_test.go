@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -16,15 +17,25 @@ import (
 	"fletch/engine"
 	"fletch/engine/batch"
 	"fletch/engine/plan"
+	"fletch/format/internal/filename"
 	"fletch/format/internal/input"
 	"fletch/format/internal/input/inputtest"
+	"fletch/format/internal/lines"
 	"fletch/local"
 	"fletch/storage/storagetest"
 	_ "fletch/test/seed" // seeds rapid
 )
 
 // readPlaced returns all records of a reader and checks that Position agrees with them.
-func readPlaced(t interface{ Fatal(...any) }, r engine.Reader) []Line {
+func readPlaced(t interface{ Fatal(...any) }, plain *reader) []Line {
+	in := engine.Source[struct{}]{Open: func(*engine.Task, plan.Split) (engine.Reader, error) { return lineReader{plain}, nil }}
+	if err := filename.Add(&in, reflect.TypeFor[Line](), "file"); err != nil {
+		t.Fatal(err)
+	}
+	r, err := in.Open(nil, plan.Split{})
+	if err != nil {
+		t.Fatal(err)
+	}
 	codec, err := batch.CodecOf[Line]()
 	if err != nil {
 		t.Fatal(err)
@@ -45,7 +56,7 @@ func readPlaced(t interface{ Fatal(...any) }, r engine.Reader) []Line {
 		if err := d.Reset(rec); err != nil {
 			t.Fatal(err)
 		}
-		if n := d.Len(); n == 0 || n > lineRows {
+		if n := d.Len(); n == 0 {
 			t.Fatal("a batch of ", n, " rows")
 		}
 		some := make([]Line, d.Len())
@@ -90,22 +101,22 @@ func TestLinesKnowTheirPlace(t *testing.T) {
 		}
 		r := newReader(context.Background(), ranges, 1<<20, inputtest.Ample(), now)
 		r.lines.Chunk = rapid.IntRange(1, 100).Draw(t, "chunk")
-		if got := readPlaced(t, &lineReader{reader: r}); !slices.Equal(got, want) {
+		if got := readPlaced(t, r); !slices.Equal(got, want) {
 			t.Fatalf("got %+v\nwant %+v", got, want)
 		}
 	})
 }
 
-// A block of many short lines makes several batches, also if the file has a relative path.
+// The lines of several blocks have an absolute name, also if the file has a relative path.
 func TestManyPlacedLines(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)
-	content := bytes.Repeat([]byte("\n"), 3*lineRows+1)
+	content := bytes.Repeat([]byte("\n"), lines.ChunkBytes+1)
 	if err := os.WriteFile("blank.txt", content, 0o666); err != nil {
 		t.Fatal(err)
 	}
 	in := plan.FileRange{Path: "blank.txt", Length: int64(len(content)), Size: int64(len(content))}
-	got := readPlaced(t, &lineReader{reader: newReader(context.Background(), []plan.FileRange{in}, 1<<20, inputtest.Ample(), now)})
+	got := readPlaced(t, newReader(context.Background(), []plan.FileRange{in}, 1<<20, inputtest.Ample(), now))
 	if want := wantPlaced(filepath.Join(dir, "blank.txt"), content); !slices.Equal(got, want) {
 		t.Errorf("got %d lines, want %d; the first is %+v", len(got), len(want), got[:min(len(got), 1)])
 	}

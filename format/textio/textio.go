@@ -3,9 +3,11 @@ package textio
 import (
 	"errors"
 	"io"
+	"reflect"
 
 	"fletch/engine"
 	"fletch/engine/plan"
+	"fletch/format/internal/filename"
 	"fletch/format/internal/input"
 	"fletch/format/internal/lines"
 	"fletch/format/sink"
@@ -33,11 +35,11 @@ func ReadWith(job *engine.Job, pattern string, set ...Option) engine.Dataset[str
 }
 
 func read(job *engine.Job, patterns []string, set []Option) engine.Dataset[string] {
-	var err error
+	in := newSource("textio.Read", patterns, func(r *reader) engine.Reader { return r })
 	if source.FileNameField(set...) != "" {
-		err = errors.New("a string has no field for source.FileName: use textio.ReadLinesWith, whose records have the field File")
+		in.Err = errors.New("a string has no field for source.FileName: use textio.ReadLinesWith, whose records have the field File")
 	}
-	return from[string](job, "textio.Read", patterns, set, err, func(r *reader) engine.Reader { return r })
+	return engine.From(job, source.Apply(engine.Source[string](in), set...))
 }
 
 // ReadLines is like Read, but also returns the file and offset of each line.
@@ -51,14 +53,16 @@ func ReadLinesWith(job *engine.Job, pattern string, set ...Option) engine.Datase
 }
 
 func readLines(job *engine.Job, patterns []string, set []Option) engine.Dataset[Line] {
-	return from[Line](job, "textio.ReadLines", patterns, set, nil, func(r *reader) engine.Reader { return &lineReader{reader: r} })
+	in := newSource("textio.ReadLines", patterns, func(r *reader) engine.Reader { return lineReader{r} })
+	in.Err = filename.Add(&in, reflect.TypeFor[Line](), "file")
+	in.Options = "" // the name is no option here, and checkpoints depend on this text
+	return engine.From(job, source.Apply(engine.Source[Line](in), set...))
 }
 
-// from adds a source of lines. as turns the reader into one of records of type T. err is a mistake in the options.
-func from[T any](job *engine.Job, op string, patterns []string, set []Option, err error, as func(*reader) engine.Reader) engine.Dataset[T] {
-	return engine.From(job, source.Apply(engine.Source[T]{
+// newSource returns a source of lines. as turns the reader into one of its records.
+func newSource(op string, patterns []string, as func(*reader) engine.Reader) engine.Source[struct{}] {
+	return engine.Source[struct{}]{
 		Op:     op,
-		Err:    err,
 		Input:  input.Of(patterns, plan.CutText),
 		Verify: input.Verify,
 		Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
@@ -66,7 +70,7 @@ func from[T any](job *engine.Job, op string, patterns []string, set []Option, er
 			r.lines.Long = input.RejectLong(t)
 			return as(r), nil
 		},
-	}, set...))
+	}
 }
 
 // Write makes dir a directory of text files, part-00000.txt and so on, with one line for each record. A record that
