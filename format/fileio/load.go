@@ -32,24 +32,15 @@ func (s *entries) load(h *input.Hold, r io.Reader, size int64) ([]byte, error) {
 		if err := s.reserve(h, more, " does not fit into memory: read it as a stream with fileio.Process. To hold it"); err != nil {
 			return nil, err
 		}
-		buffer, err := fill(make([]byte, 0, more), r)
-		buffers, total = append(buffers, buffer), total+int64(len(buffer))
+		buffer := make([]byte, more)
+		n, err := input.Fill(r, buffer)
+		buffers, total = append(buffers, buffer[:n]), total+int64(n)
 		if err == io.EOF { //nolint:errorlint // a wrapped io.EOF is damage
 			return join(buffers, total, total > s.task.Share()/copiedShare), nil
 		} else if err != nil {
 			return nil, err
 		}
 	}
-}
-
-// fill appends to buf until it is full.
-func fill(buf []byte, r io.Reader) (_ []byte, err error) {
-	for len(buf) < cap(buf) && err == nil {
-		var n int
-		n, err = r.Read(buf[len(buf):cap(buf)])
-		buf = buf[:len(buf)+n]
-	}
-	return buf, err
 }
 
 // copiedShare is the inverse of the part of a task's memory that may be resident twice while it is joined.

@@ -1,7 +1,6 @@
 package fileio
 
 import (
-	"context"
 	"errors"
 	"io"
 	"sync"
@@ -50,15 +49,6 @@ func (r *reader) close() (begun bool, err error) {
 	defer r.mu.Unlock()
 	r.closed = true
 	return r.begun, r.err
-}
-
-// block is offload for one read, which counts as progress and is left out once the task is cancelled.
-func block(t *engine.Task, f func() error) error {
-	if err := context.Cause(t.Context()); err != nil {
-		return err
-	}
-	t.Alive()
-	return offload(t, f)
 }
 
 // offload runs f, which may block, while other tasks use the core. Unlike Task.Do, it always waits for f, and any goroutine may call it.

@@ -2,6 +2,7 @@ package fileio
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -37,7 +38,7 @@ func (s *stored) ReadAt(p []byte, at int64) (n int, err error) {
 		case next < 0 || next >= s.in.Size: // the offsets in an archive may be anything
 			return n, io.EOF
 		case next < s.at || next >= s.at+int64(len(s.chunk)):
-			s.err = block(s.task, func() error { return s.load(next - next%chunkBytes) })
+			s.err = offload(s.task, func() error { return s.load(next - next%chunkBytes) })
 		default:
 			n += copy(p[n:], s.chunk[next-s.at:])
 		}
@@ -47,6 +48,10 @@ func (s *stored) ReadAt(p []byte, at int64) (n int, err error) {
 
 // load reads a chunk. A small file is opened, read and closed in this one call.
 func (s *stored) load(at int64) (err error) {
+	if err := context.Cause(s.task.Context()); err != nil {
+		return err
+	}
+	s.task.Alive()
 	if s.file == nil {
 		if s.file, err = storage.OpenRange(s.task.Context(), s.in); err != nil {
 			return err

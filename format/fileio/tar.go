@@ -129,13 +129,18 @@ func (a *tarArchive) open() (_ io.Reader, err error) {
 		a.kept, err = a.load(a.entryHold, a.tar, a.size)
 	}
 	if a.opened = true; err != nil {
-		a.damage = err
-		return nil, err
+		return nil, a.fail(err)
 	}
 	if a.kept != nil {
 		return bytes.NewReader(a.kept), nil
 	}
-	return a, nil
+	return input.Explain(a.tar, a.fail), nil
+}
+
+// fail makes an error that of the whole archive, and returns it.
+func (a *tarArchive) fail(err error) error {
+	a.damage = err
+	return err
 }
 
 // reopen returns to the beginning of a member on which the job has failed. The first time, it reads the rest of the archive before that,
@@ -153,15 +158,6 @@ func (a *tarArchive) reopen() (err error) {
 		_, err = a.header()
 	}
 	return err
-}
-
-// Read reads a member that is not kept.
-func (a *tarArchive) Read(p []byte) (int, error) {
-	n, err := a.tar.Read(p)
-	if err != nil && err != io.EOF {
-		a.damage = err
-	}
-	return n, err
 }
 
 // verifyTar is the engine.Source.Verify of archives. Only a compressed tar has a checksum after its members.

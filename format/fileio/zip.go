@@ -11,6 +11,8 @@ import (
 	"io/fs"
 	"math"
 	"slices"
+
+	"fletch/format/internal/input"
 )
 
 // The parts of the zip format that archive/zip does not export. See APPNOTE.TXT, sections 4.3.7, 4.3.16, 4.4.4, 4.4.5 and 8.5.3.
@@ -130,23 +132,12 @@ func (a *zipArchive) open() (io.Reader, error) {
 	if errors.Is(err, zip.ErrAlgorithm) {
 		return nil, fmt.Errorf("the member is compressed with method %d, which Fletch can't read: write the archive again with deflate", a.member.Method)
 	}
-	return zipMember{r}, damaged(err)
-}
-
-// zipMember explains the errors of a member.
-type zipMember struct{ io.Reader }
-
-func (m zipMember) Read(p []byte) (int, error) {
-	n, err := m.Reader.Read(p)
-	if err == io.EOF {
-		return n, err
+	if err != nil {
+		return nil, damaged(err)
 	}
-	return n, damaged(err)
+	return input.Explain(r, damaged), nil
 }
 
 func damaged(err error) error {
-	if err == nil {
-		return nil
-	}
 	return fmt.Errorf("the member is damaged: write the archive again: %v", err) //nolint:errorlint // it must not look like the end of the content
 }

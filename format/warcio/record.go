@@ -96,13 +96,7 @@ func cutField(text string) (field, rest string) {
 
 // trim keeps the spaces outside ASCII, which may be part of a URL.
 func trim(s string) string {
-	for s != "" && s[0] <= ' ' {
-		s = s[1:]
-	}
-	for s != "" && s[len(s)-1] <= ' ' {
-		s = s[:len(s)-1]
-	}
-	return s
+	return strings.TrimFunc(s, func(r rune) bool { return r <= ' ' })
 }
 
 // dateLayouts are the precisions that WARC 1.1 allows, and the zones that some programs write. Seconds may have a fraction.

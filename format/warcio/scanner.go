@@ -2,6 +2,7 @@ package warcio
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -129,7 +130,7 @@ func (s *scanner) header(maxBytes int) (err error) {
 		s.lines = append(s.lines, '\n')
 		start = len(s.lines)
 	}
-	return s.truncated()
+	return cmp.Or(s.err, error(errCut))
 }
 
 // content copies as much of the record's content as fits into dst, and advances to the next record. Reaching that one confirms the
@@ -137,7 +138,7 @@ func (s *scanner) header(maxBytes int) (err error) {
 func (s *scanner) content(dst []byte) error {
 	for left := s.length; left > 0; {
 		if !s.more() {
-			return s.truncated()
+			return cmp.Or(s.err, error(errCut))
 		}
 		n := min(left, int64(len(s.text)))
 		dst, s.text, left = dst[copy(dst, s.text[:n]):], s.text[n:], left-n
@@ -151,14 +152,6 @@ func (s *scanner) content(dst []byte) error {
 		return nil
 	}
 	return s.err
-}
-
-// truncated returns why the text has ended within a record.
-func (s *scanner) truncated() error {
-	if s.err != nil {
-		return s.err
-	}
-	return errCut
 }
 
 // rewind returns to the beginning of the file, and turns the tracking of gzip members on or off.

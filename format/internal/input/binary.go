@@ -38,16 +38,21 @@ func Decompress(name string, r io.Reader, reserve func(bytes int) error) (io.Rea
 	if err != nil {
 		return nil, explainPacked(err)
 	}
-	return explained{plain}, nil
+	return Explain(plain, explainPacked), nil
 }
 
-// explained is a decoder whose errors say what is wrong with the file.
-type explained struct{ plain io.Reader }
+// Explain returns a reader whose errors, other than the end of the content, have passed through a function.
+func Explain(r io.Reader, explain func(error) error) io.Reader { return explained{r, explain} }
+
+type explained struct {
+	plain   io.Reader
+	explain func(error) error
+}
 
 func (e explained) Read(p []byte) (int, error) {
 	n, err := e.plain.Read(p)
 	if err != nil && err != io.EOF { //nolint:errorlint // a wrapped io.EOF means damage
-		err = explainPacked(err)
+		err = e.explain(err)
 	}
 	return n, err
 }

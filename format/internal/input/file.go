@@ -17,7 +17,6 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/data/bufpool"
-	"fletch/internal/files/readnotes"
 	"fletch/internal/probe"
 	"fletch/storage"
 	"fletch/storage/content"
@@ -67,7 +66,7 @@ func Open(ctx context.Context, in plan.FileRange) (*File, error) {
 		most = content.HeadBytes
 	}
 	head := bufpool.Unzeroed(int(min(most, in.Size)))
-	n, err := fill(io.NewSectionReader(file, 0, in.Size), head)
+	n, err := Fill(io.NewSectionReader(file, 0, in.Size), head)
 	if err != nil {
 		return nil, errors.Join(f.explain(err), file.Close())
 	}
@@ -186,7 +185,7 @@ func (f *File) Fill(p []byte) (n int, eof bool, err error) {
 
 func (f *File) fillText(p []byte) (n int, eof bool, err error) {
 	left := cmp.Or(f.in.DamagedAt, math.MaxInt64) - f.pos
-	n, err = fill(f.text, p[:min(int64(len(p)), left)])
+	n, err = Fill(f.text, p[:min(int64(len(p)), left)])
 	f.ended = err == io.EOF //nolint:errorlint // a wrapped io.EOF means damage, not the end of the text
 	if f.pos += int64(n); int64(n) == left || f.ended && f.in.DamagedAt == probe.Unended {
 		err = io.ErrUnexpectedEOF
@@ -205,7 +204,7 @@ func (f *File) fillPlain(p []byte) (n int, eof bool, err error) {
 	if n < len(p) {
 		f.head = nil
 		var more int
-		more, err = fill(io.NewSectionReader(f.file, f.pos, f.size-f.pos), p[n:])
+		more, err = Fill(io.NewSectionReader(f.file, f.pos, f.size-f.pos), p[n:])
 		f.pos += int64(more)
 		n += more
 	}
@@ -213,9 +212,9 @@ func (f *File) fillPlain(p []byte) (n int, eof bool, err error) {
 	return n, f.pos == f.size, f.explain(err)
 }
 
-// fill reads until p is full. Unlike io.ReadFull, it returns the reader's own errors, so that the error of a truncated
+// Fill reads until p is full. Unlike io.ReadFull, it returns the reader's own errors, so that the error of a truncated
 // file does not look like its end.
-func fill(r io.Reader, p []byte) (n int, err error) {
+func Fill(r io.Reader, p []byte) (n int, err error) {
 	for n < len(p) && err == nil {
 		var got int
 		got, err = r.Read(p[n:])
@@ -243,37 +242,7 @@ func (f *File) explain(err error) error {
 }
 
 // Close releases everything that is open. It must not be called while the file is read.
-func (f *File) Close() error {
-	f.checkRest()
-	return f.file.Close()
-}
-
-// A reader that stops early has returned text that no checksum has confirmed. A job then calls Verify. Without one, as
-// in fletch head, the reader goes on to the checksum only if that is near.
-const (
-	nearStoredBytes = 1 << 20
-	nearTextBytes   = 16 << 20
-)
-
-// checkRest reports to package readnotes if the text that was read may be garbled. That is no error, because the damage
-// may just as well be in the rest.
-func (f *File) checkRest() {
-	midStream := f.text != nil && f.text.packed.open != nil && f.pos > 0 && !f.ended
-	report := readnotes.DoubtWatcher(f.ctx)
-	if !midStream || report == nil {
-		return
-	}
-	read, err := f.pos, f.damage
-	if err == nil && f.in.Size-f.text.file.n <= nearStoredBytes {
-		buf := bufpool.Unzeroed(bufferBytes)
-		for err == nil && !f.ended && f.text.verified.plain < read && f.pos < read+nearTextBytes {
-			_, _, err = f.fillText(buf)
-		}
-	}
-	if d := exec.DamageOf(err); d != nil && d.Offset < read && !errors.Is(err, io.ErrUnexpectedEOF) {
-		report(fmt.Errorf("%w; its earlier records may be garbled", err))
-	}
-}
+func (f *File) Close() error { return f.file.Close() }
 
 // Position returns the name of a place in a file, for messages.
 func Position(path string, offset int64) string { return fmt.Sprintf("%s byte %d", path, offset) }

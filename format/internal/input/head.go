@@ -34,5 +34,5 @@ func Head(ctx context.Context, in plan.FileRange, n int) (text []byte, stored in
 	if stored = taken; !eof && ratio > 0 {
 		stored = int64(ratio * float64(n))
 	}
-	return text[:n], stored, errors.Join(err, f.file.Close()) // checking the rest is left to the file's reader
+	return text[:n], stored, errors.Join(err, f.Close())
 }

@@ -25,7 +25,7 @@ func Verify(t *engine.Task, in plan.FileRange) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, f.file.Close()) }()
+	defer func() { err = errors.Join(err, f.Close()) }()
 	hold, buf := NewHold(t), bufpool.Unzeroed(headBytes)
 	defer hold.Release()
 	err = hold.Await(hold.Grow(f.Window()), in.Path+": to decompress it")

@@ -1,8 +1,7 @@
-// Package readnotes carries observations about an input file from the code that reads its bytes to the task or the
-// command that uses its records. They travel in a context, so the formats in between need not know them.
+// Package readnotes carries observations about an input file from the code that reads its bytes to the task that uses
+// its records. They travel in a context, so the formats in between need not know them.
 //
-// Notes holds facts whose meaning depends on the job, and CountBytes measures progress. A doubt, such as that a later
-// checksum is wrong, is for fletch head and fletch schema, which read only the beginning of a file.
+// Notes holds facts whose meaning depends on the job, and CountBytes measures progress.
 package readnotes
 
 import (
@@ -86,19 +85,6 @@ func (n *Notes) Unended() []Unended {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return slices.Clone(n.unended)
-}
-
-type doubtsKey struct{}
-
-// WatchDoubts returns a context whose doubts go to f. A reader calls f when it closes a file.
-func WatchDoubts(ctx context.Context, f func(doubt error)) context.Context {
-	return context.WithValue(ctx, doubtsKey{}, f)
-}
-
-// DoubtWatcher returns the function of WatchDoubts, or nil. A doubt names its file.
-func DoubtWatcher(ctx context.Context) func(doubt error) {
-	f, _ := ctx.Value(doubtsKey{}).(func(error))
-	return f
 }
 
 type counterKey struct{}

@@ -160,12 +160,6 @@ func readMagic(ctx context.Context, f plan.FileRange) ([]byte, error) {
 	return magic, errors.Join(err, opened.Close())
 }
 
-// isLargeAndCompressed reports whether a reader that stops early may leave a checksum unchecked.
-func isLargeAndCompressed(ctx context.Context, f plan.FileRange) bool {
-	magic, err := readMagic(ctx, f)
-	return err == nil && f.Size > headBytes && content.CompressionOf(magic) != content.Uncompressed
-}
-
 // suffixOf returns the suffix of a file's name in lower case, without that of its compression.
 func suffixOf(name string) string {
 	if strings.HasPrefix(name, "http://") || strings.HasPrefix(name, "https://") {

@@ -69,9 +69,6 @@ func Open(ctx context.Context, pattern string, config Config) (in *Input, err er
 }
 
 func (in *Input) examine(ctx context.Context) (err error) {
-	if in.piped {
-		return in.examineFiles(ctx)
-	}
 	if in.Format, err = in.tableFormat(ctx); err != nil {
 		return err
 	}

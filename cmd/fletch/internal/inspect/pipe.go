@@ -50,7 +50,7 @@ func openPipe(ctx context.Context, pattern string, config Config) (*Input, error
 		return nil, errors.New("standard input is a terminal: pipe the data into the command, or name a file")
 	case isWholeFile(os.Stdin):
 		storage.SetStdin(os.Stdin)
-		return &blank, blank.examine(ctx)
+		return &blank, blank.examineFiles(ctx)
 	}
 	return readPipe(ctx, blank, os.Stdin)
 }
@@ -88,7 +88,7 @@ func readPipe(ctx context.Context, blank Input, pipe io.Reader) (*Input, error) 
 		}
 		in := blank
 		in.unended = !s.ended
-		err := in.examine(ctx)
+		err := in.examineFiles(ctx)
 		if s.ended || err != nil && !in.mayNeedMore(err) {
 			return &in, err
 		}

@@ -14,8 +14,9 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/plan"
-	"fletch/internal/files/readnotes"
+	"fletch/format/textio"
 	"fletch/internal/probe"
+	"fletch/storage/content"
 )
 
 const (
@@ -48,7 +49,6 @@ func (in *Input) read(ctx context.Context, format probe.Format, record *probe.Co
 	if !record.Scalar() {
 		fields = fields[0].Type.(*arrow.StructType).Fields()
 	}
-	ctx = readnotes.WatchDoubts(ctx, func(doubt error) { p.damage = doubt })
 	request := &probe.Request{
 		Context: ctx, File: h.file, Schema: arrow.NewSchema(fields, nil), Scalar: record.Scalar(), Arrays: in.arrays,
 		Reject: func(file string, offset int64, _ []byte, why error) (bool, error) {
@@ -64,10 +64,7 @@ func (in *Input) read(ctx context.Context, format probe.Format, record *probe.Co
 	if err != nil {
 		return part{err: err}
 	}
-	measured, ok := reader.(exec.Measured)
-	if bytes > 0 && !ok {
-		return part{err: errors.Join(fmt.Errorf("%T needs the method BytesRead", reader), reader.Close())}
-	}
+	measured, _ := reader.(exec.Measured) // all readers of text are
 	// The text may end with the last byte that is wanted, which only the next read tells.
 	for p.rows < rows || bytes > 0 && measured.BytesRead() <= bytes {
 		rec, err := reader.Next()
@@ -85,11 +82,27 @@ func (in *Input) read(ctx context.Context, format probe.Format, record *probe.Co
 		p.stored = float64(measured.BytesRead()) * float64(h.stored) / float64(max(len(h.text), 1))
 	}
 	p.err = errors.Join(p.err, reader.Close())
-	if p.rejected != nil && p.err == nil && !p.complete && isLargeAndCompressed(ctx, h.file) {
-		p.rejected = fmt.Errorf("%w (or the compressed file is damaged: its end was not checked)", advise(p.rejected))
+	if !p.complete && !h.file.Blocks {
+		p.checkRest(ctx, h.file, measured.BytesRead())
 	}
 	p.escapes = request.Escapes
 	return p
+}
+
+// checkRest looks at the checksum of a compressed file of which so much text was read, if its end is near.
+func (p *part) checkRest(ctx context.Context, f plan.FileRange, read int64) {
+	const nearStoredBytes, nearTextBytes = 1 << 20, 16 << 20
+	if magic, err := readMagic(ctx, f); err != nil || content.CompressionOf(magic) == content.Uncompressed {
+		return
+	}
+	if f.Size-int64(p.stored) <= nearStoredBytes {
+		_, _, err := probe.With[textio.Option]().Head(ctx, f, int(read)+nearTextBytes)
+		if d := exec.DamageOf(err); d != nil && d.Offset <= read && !errors.Is(err, io.ErrUnexpectedEOF) {
+			p.damage = fmt.Errorf("%w; its earlier records may be garbled", err)
+		}
+	} else if p.rejected != nil && p.err == nil {
+		p.rejected = fmt.Errorf("%w (or the compressed file is damaged: its end was not checked)", advise(p.rejected))
+	}
 }
 
 // textReader returns what reads a file before its types are known, or nil if it has no records.
