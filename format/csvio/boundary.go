@@ -159,7 +159,7 @@ func (b *boundary) nextIfQuoted(at, from int64, keep bool) (next int64, err erro
 	if b.noQuotes {
 		return impossible, nil
 	}
-	c := quoteFinder{delimiter: b.scanner.delimiter, escape: b.scanner.escape, guessEscapes: b.scanner.guessEscapes}
+	c := quoteFinder{scanner: b.scanner}
 	// The range is examined even if others have ruled out quotes, because the next range relies on that. What is kept of it is not read again.
 	own, noQuote := from+min(b.in.Length, maxPeekBytes), true
 	for pos := at; pos-at <= int64(b.maxLine); {
@@ -210,7 +210,7 @@ func (b *boundary) nextAfterField(at int64) (next int64, err error) {
 		}
 		l := b.scanner.split(text, 0, b.scanner.escape)
 		switch {
-		case b.scanner.guessEscapes && bytes.Contains(text[:l.end], []byte(`\"`)):
+		case b.scanner.guessesEscapes() && bytes.Contains(text[:l.end], []byte(`\"`)):
 			return unknown, nil
 		case l.end == len(text) && !b.eof && l.end <= b.maxLine:
 			continue
@@ -268,8 +268,7 @@ func (b *boundary) seek(at int64) error {
 
 // quoteFinder looks for the quote that ends a field.
 type quoteFinder struct {
-	delimiter, escape byte // see scanner
-	guessEscapes      bool
+	*scanner
 
 	before   byte // the byte before the current quotes
 	escaped  bool // the text so far ends in an escape character that is not escaped itself
@@ -285,7 +284,7 @@ func (c *quoteFinder) add(text []byte) (mark int, end bool) {
 		case at == '"' && c.escaped:
 			c.escaped = false
 		case at == '"' && !c.spaced:
-			if c.guessEscapes && c.before == '\\' {
+			if c.guessesEscapes() && c.before == '\\' {
 				return unknown, true
 			}
 			c.odd = !c.odd

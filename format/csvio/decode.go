@@ -36,7 +36,7 @@ type badField struct {
 	why string
 }
 
-// decoder turns fields into a column, or returns the first one that does not fit.
+// decoder turns fields into a column. That is not valid if it returns a field: the first one that does not fit.
 type decoder func(f fields) (*array.Data, *badField)
 
 // newDecoder returns the decoder of a column. Its caller handles nulls. Types that CSV holds as JSON are left to
@@ -51,28 +51,28 @@ func newDecoder(f arrow.Field, o *options) decoder {
 func decoderOf(f arrow.Field, o *options) decoder {
 	switch t := f.Type.(type) {
 	case *arrow.Int8Type:
-		return decodeNumbers(t, o, t.String(), shortIntegers[int8], parseSigned[int8], signed[int8])
+		return decodeNumbers(t, o, t.String(), shortIntegers[int8], parseSigned[int8], integerOf[int8])
 	case *arrow.Int16Type:
-		return decodeNumbers(t, o, t.String(), shortIntegers[int16], parseSigned[int16], signed[int16])
+		return decodeNumbers(t, o, t.String(), shortIntegers[int16], parseSigned[int16], integerOf[int16])
 	case *arrow.Int32Type:
-		return decodeNumbers(t, o, t.String(), shortIntegers[int32], parseSigned[int32], signed[int32])
+		return decodeNumbers(t, o, t.String(), shortIntegers[int32], parseSigned[int32], integerOf[int32])
 	case *arrow.Int64Type:
-		return decodeNumbers(t, o, t.String(), shortIntegers[int64], parseSigned[int64], signed[int64])
+		return decodeNumbers(t, o, t.String(), shortIntegers[int64], parseSigned[int64], integerOf[int64])
 	case *arrow.Uint8Type:
-		return decodeNumbers(t, o, t.String(), shortIntegers[uint8], parseUnsigned[uint8], unsigned[uint8])
+		return decodeNumbers(t, o, t.String(), shortIntegers[uint8], parseUnsigned[uint8], integerOf[uint8])
 	case *arrow.Uint16Type:
-		return decodeNumbers(t, o, t.String(), shortIntegers[uint16], parseUnsigned[uint16], unsigned[uint16])
+		return decodeNumbers(t, o, t.String(), shortIntegers[uint16], parseUnsigned[uint16], integerOf[uint16])
 	case *arrow.Uint32Type:
-		return decodeNumbers(t, o, t.String(), shortIntegers[uint32], parseUnsigned[uint32], unsigned[uint32])
+		return decodeNumbers(t, o, t.String(), shortIntegers[uint32], parseUnsigned[uint32], integerOf[uint32])
 	case *arrow.Uint64Type:
-		return decodeNumbers(t, o, t.String(), shortIntegers[uint64], parseUnsigned[uint64], unsigned[uint64])
+		return decodeNumbers(t, o, t.String(), shortIntegers[uint64], parseUnsigned[uint64], integerOf[uint64])
 	case *arrow.Float32Type:
-		return decodeNumbers(t, o, "float32", nil, pointed(o, parseFloat32), float32Of)
+		return decodeNumbers(t, o, "float32", nil, pointed(o, parseFloat32), floatOf[float32])
 	case *arrow.Float64Type:
 		if o.decimalMark == ',' || o.decimalMark == eitherMark {
-			return decodeNumbers(t, o, "float64", nil, pointed(o, parseFloat64), float64Of)
+			return decodeNumbers(t, o, "float64", nil, pointed(o, parseFloat64), floatOf[float64])
 		}
-		return decodeNumbers(t, o, "float64", shortFloats, parseFloat64, float64Of)
+		return decodeNumbers(t, o, "float64", shortFloats, parseFloat64, floatOf[float64])
 	case *arrow.Decimal128Type:
 		places := int(t.Scale)
 		return decodeNumbers(t, o, decimal.Name(places), nil, pointed(o, parseUnits(places)), unitsOf(places))
@@ -112,6 +112,22 @@ func (f *fields) explain(row int, name string, err error) *badField {
 		return nil
 	}
 	return &badField{row, "is empty, but only strings, bytes, slices and an Optional may be empty"}
+}
+
+// parseEach calls parse for each field that is not empty, and returns the first field that does not fit.
+func (f *fields) parseEach(name string, parse func(row int, field []byte) error) *badField {
+	for row, s := range f.spans {
+		err := errEmpty
+		if !s.empty() {
+			err = parse(row, s.of(f.text))
+		}
+		if err != nil {
+			if wrong := f.explain(row, name, err); wrong != nil {
+				return wrong
+			}
+		}
+	}
+	return nil
 }
 
 // parser parses the field between two offsets of the text at p. lenient parses the fields that parser refuses.
@@ -189,23 +205,15 @@ func parseDuration(p unsafe.Pointer, from, to int) (time.Duration, error) {
 
 func decodeBools(f fields) (*array.Data, *badField) {
 	bits := make([]byte, bitutil.BytesForBits(int64(len(f.spans))))
-	for row, s := range f.spans {
-		v, err := false, errEmpty
-		if !s.empty() {
-			if v, err = strconv.ParseBool(string(f.text[s.from : s.to&^doubled])); err != nil {
-				v, err = boolOf(string(s.of(f.text)))
-			}
-		}
+	wrong := f.parseEach("bool", func(row int, field []byte) error {
+		v, err := strconv.ParseBool(string(field))
 		if err != nil {
-			if wrong := f.explain(row, "bool", err); wrong != nil {
-				return nil, wrong
-			}
+			v, err = boolOf(string(field))
 		}
-		if v {
-			bitutil.SetBit(bits, row)
-		}
-	}
-	return newData(arrow.FixedWidthTypes.Boolean, len(f.spans), memory.NewBufferBytes(bits)), nil
+		bitutil.SetBitTo(bits, row, v)
+		return err
+	})
+	return newData(arrow.FixedWidthTypes.Boolean, len(f.spans), memory.NewBufferBytes(bits)), wrong
 }
 
 // decodeStrings copies all fields into one buffer.
@@ -250,21 +258,14 @@ func decodeTimes(t *arrow.StructType, o *options) decoder {
 	parser := newTimeParser(o.timeLayouts)
 	return func(f fields) (*array.Data, *badField) {
 		seconds, nanos := make([]int64, len(f.spans)), make([]int32, len(f.spans))
-		for row, s := range f.spans {
-			v, err := time.Time{}, errEmpty
-			if !s.empty() {
-				v, err = parser.parse(s.of(f.text))
-			}
-			if err != nil {
-				if wrong := f.explain(row, "time such as 2006-01-02T15:04:05Z", err); wrong != nil {
-					return nil, wrong
-				}
-			}
+		wrong := f.parseEach("time such as 2006-01-02T15:04:05Z", func(row int, field []byte) error {
+			v, err := parser.parse(field)
 			seconds[row], nanos[row] = v.Unix(), int32(v.Nanosecond())
-		}
+			return err
+		})
 		n := len(f.spans)
 		children := []arrow.ArrayData{newData(t.Field(0).Type, n, bufferOf(seconds)), newData(t.Field(1).Type, n, bufferOf(nanos))}
-		return array.NewData(t, n, []*memory.Buffer{nil}, children, 0, 0), nil
+		return array.NewData(t, n, []*memory.Buffer{nil}, children, 0, 0), wrong
 	}
 }
 
@@ -272,18 +273,11 @@ func decodeDates(t arrow.DataType, o *options) decoder {
 	parser := newTimeParser(o.timeLayouts)
 	return func(f fields) (*array.Data, *badField) {
 		days := make([]batch.Date, len(f.spans))
-		for row, s := range f.spans {
-			err := errEmpty
-			if !s.empty() {
-				days[row], err = parser.parseDate(s.of(f.text))
-			}
-			if err != nil {
-				if wrong := f.explain(row, "date such as 2006-01-02", err); wrong != nil {
-					return nil, wrong
-				}
-			}
-		}
-		return newData(t, len(days), bufferOf(days)), nil
+		wrong := f.parseEach("date such as 2006-01-02", func(row int, field []byte) (err error) {
+			days[row], err = parser.parseDate(field)
+			return err
+		})
+		return newData(t, len(days), bufferOf(days)), wrong
 	}
 }
 

@@ -11,12 +11,12 @@ func (r *settings) detectHead(path string, text []byte, eof, converted bool) (*h
 	h, err := r.headOf(path, text, eof, converted)
 	// Names prove a delimiter. A number of fields does not: Aldorf;12,5 has two either way.
 	counted := h != nil && r.noHeader && len(h.names) > 0 && len(r.cells) > 1 && h.delimiter == r.delimiter
-	if r.hasDelimiter || err == nil && !counted {
-		return h, err
+	if err == nil && (r.hasDelimiter || !counted) {
+		return h, nil
 	}
 	var others []*head
-	for _, c := range []byte(delimiters[1:]) {
-		if c == r.comment || c == r.escape {
+	for _, c := range []byte(delimiters) {
+		if c == r.delimiter || c == r.comment || c == r.escape {
 			continue
 		}
 		with := *r
@@ -29,8 +29,11 @@ func (r *settings) detectHead(path string, text []byte, eof, converted bool) (*h
 			others = append(others, other)
 		}
 	}
-	if h == nil && len(others) == 1 {
+	switch {
+	case h == nil && len(others) == 1 && !r.hasDelimiter:
 		return others[0], nil
+	case h == nil && len(others) > 0 && r.noHeader: // with a header, the error has this advice
+		return nil, fmt.Errorf("%w: if the delimiter is %q, give Read the option csvio.Delimiter(%[2]q)", err, others[0].delimiter)
 	}
 	for _, other := range others {
 		if _, wrong := r.scanBeginning(other, text, eof); h != nil && wrong == nil {

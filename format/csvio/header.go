@@ -57,7 +57,7 @@ func (r *settings) headOf(path string, text []byte, eof, converted bool) (*head,
 	}
 	if r.noHeader {
 		if missing := len(r.cells) - len(first.fields); len(first.fields) > 0 && missing > 0 {
-			return nil, fmt.Errorf("the first record has %d fields, but the records' type has %d%s", len(first.fields), len(r.cells), r.suggestDelimiter(text[begin:]))
+			return nil, fmt.Errorf("the first record has %d fields, but the records' type has %d", len(first.fields), len(r.cells))
 		}
 		h.names, h.wanted = inOrder(len(first.fields), r.cells)
 		h.required = len(r.cells)
@@ -363,18 +363,6 @@ func areComments(lines []byte) bool {
 		}
 	}
 	return true
-}
-
-// suggestDelimiter suggests a delimiter with which the first line has enough fields, if there is one.
-func (r *settings) suggestDelimiter(text []byte) string {
-	s := newScanner(r, 0)
-	s.readOnly = true // as in suggestOptions
-	for _, s.delimiter = range []byte(delimiters) {
-		if l, _ := s.parseAnyWidth(text, 0, true); l.wrong == "" && len(l.fields) >= len(r.cells) {
-			return fmt.Sprintf(": if the delimiter is %q, give Read the option csvio.Delimiter(%[1]q)", s.delimiter)
-		}
-	}
-	return ""
 }
 
 func find(names []string, is func(column int) bool) (found []int) {

@@ -29,7 +29,7 @@ func parseUint(p unsafe.Pointer, from, to int) (uint64, bool) {
 }
 
 // shortIntegers is shorts for 1 to 8 digits.
-func shortIntegers[E int8 | int16 | int32 | int64 | uint8 | uint16 | uint32 | uint64](p unsafe.Pointer, fields []span, values []E) int {
+func shortIntegers[E anyInteger](p unsafe.Pointer, fields []span, values []E) int {
 	values = values[:len(fields)]
 	for row, s := range fields {
 		n := s.to - s.from

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unsafe"
 )
 
 // This file reads the numbers, bools and durations that the fast parsers refuse: those written by people, databases and
@@ -49,7 +50,7 @@ func (o *options) number(field string) (string, error) {
 	switch {
 	case !ok || strings.ContainsAny(fraction, ".,"):
 		if o.decimalMark == 0 {
-			if _, err := floatOf(withComma, field, 64); err == nil {
+			if _, err := floatOf[float64](withComma, field); err == nil {
 				return "", hintComma
 			}
 		}
@@ -133,48 +134,37 @@ func (o *options) integer(field string) (string, error) {
 	return "", strconv.ErrSyntax
 }
 
-func signed[E int8 | int16 | int32 | int64](o *options, field string) (E, error) {
+// anyInteger is the type of a column of integers.
+type anyInteger interface {
+	int8 | int16 | int32 | int64 | uint8 | uint16 | uint32 | uint64
+}
+
+func integerOf[E anyInteger](o *options, field string) (E, error) {
 	digits, err := o.integer(field)
 	if err != nil {
 		return 0, err
 	}
-	v, err := strconv.ParseInt(digits, 10, 64)
-	if err == nil && int64(E(v)) != v {
+	if strings.HasPrefix(digits, "-") {
+		return converted[E](strconv.ParseInt(digits, 10, 64))
+	}
+	return converted[E](strconv.ParseUint(strings.TrimPrefix(digits, "+"), 10, 64))
+}
+
+// converted returns a parsed integer as an E, if it is in the range of that.
+func converted[E, V anyInteger](v V, err error) (E, error) {
+	if e := E(v); err == nil && (V(e) != v || (e < 0) != (v < 0)) {
 		err = strconv.ErrRange
 	}
 	return E(v), err
 }
 
-func unsigned[E uint8 | uint16 | uint32 | uint64](o *options, field string) (E, error) {
-	digits, err := o.integer(field)
-	if err != nil {
-		return 0, err
-	}
-	if v, err := strconv.ParseInt(digits, 10, 64); err == nil && v < 0 {
-		return 0, strconv.ErrRange
-	} else if err == nil && v == 0 { // -0 among others
-		return 0, nil
-	}
-	v, err := strconv.ParseUint(strings.TrimPrefix(digits, "+"), 10, 64)
-	if err == nil && uint64(E(v)) != v {
-		err = strconv.ErrRange
-	}
-	return E(v), err
-}
-
-func float64Of(o *options, field string) (float64, error) { return floatOf(o, field, 64) }
-
-func float32Of(o *options, field string) (float32, error) {
-	v, err := floatOf(o, field, 32)
-	return float32(v), err
-}
-
-func floatOf(o *options, field string, size int) (float64, error) {
+func floatOf[E float32 | float64](o *options, field string) (v E, err error) {
 	number, err := o.number(field)
 	if err != nil {
 		return 0, err
 	}
-	return parseAnyFloat(number, size)
+	wide, err := parseAnyFloat(number, 8*int(unsafe.Sizeof(v)))
+	return E(wide), err
 }
 
 func boolOf(field string) (bool, error) {

@@ -38,7 +38,7 @@ type options struct {
 	comment     byte             // zero: there are no comments
 	partial     bool             // see Partial
 	codePage    *charmap.Charmap // see codePageOf
-	escape      byte             // zero: see scanner.guessEscapes
+	escape      byte             // zero: see scanner.weighsEscapes
 	exact       bool             // see ExactNumbers
 }
 

@@ -30,8 +30,7 @@ func newReader(files []plan.FileRange, schema *arrow.Schema, l *layout, how sett
 	how.maxLine = min(how.maxLine, maxLineLimit)
 	how.peeked = &peeked{Memory: how.memory}
 	how.memory = how.peeked
-	records := newRecords(schema, l, how.options)
-	records.wantsUnread = readnotes.WantsUnread(how.ctx)
+	records := &records{schema: schema, layout: l, wantsUnread: readnotes.WantsUnread(how.ctx)}
 	return &reader{blocks: newBlockReader(files, &how), records: records, hold: input.NewHold(how.memory)}
 }
 

@@ -13,10 +13,10 @@ import (
 // records turns the fields that a scanner has found into batches of one schema. The scanner's wanted columns are the
 // cells of the schema's layout.
 type records struct {
-	*options
-	schema  *arrow.Schema
-	layout  *layout
-	columns []*column
+	*options // nil before use
+	schema   *arrow.Schema
+	layout   *layout
+	columns  []*column
 
 	wantsUnread bool
 	unread      []string // members of the JSON in cells that no field has
@@ -39,12 +39,6 @@ type column struct {
 	optional []int
 	decode   decoder   // of the cell; nil for a struct
 	inner    []*column // the fields of a struct
-}
-
-func newRecords(schema *arrow.Schema, l *layout, o *options) *records {
-	r := &records{schema: schema, layout: l}
-	r.use(o)
-	return r
 }
 
 // use takes the options of a file. It compiles the columns, unless they already read its numbers.

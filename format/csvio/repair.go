@@ -62,7 +62,7 @@ func (s *scanner) parse(text []byte, start int, eof bool, fits, whole func(*loos
 		return l, false
 	}
 	doubled := fits(&l)
-	if !s.guessEscapes || l.quotes == 0 && doubled || !bytes.Contains(text[start:l.end], []byte(`\"`)) {
+	if !s.guessesEscapes() || l.quotes == 0 && doubled || !bytes.Contains(text[start:l.end], []byte(`\"`)) {
 		return l, true
 	}
 	l = s.split(text, start, '\\')

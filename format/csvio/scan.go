@@ -41,16 +41,15 @@ type scanner struct {
 	// weighsEscapes is set if no option says whether a backslash escapes a quote.
 	weighsEscapes bool
 	// Of the file that the text is from:
-	head         *head // nil while it is being read
-	escape       byte  // see options.escapeChar
-	guessEscapes bool  // its beginning does not say that either: see parse
-	sawEscapes   bool  // a record has parsed only with escapes
-	required     int   // see head.required
-	delimiter    byte
-	wanted       []int // by column: the index of its fields in spans, or ignored or surplus
-	escapes      evidence
-	leading      bool // it has no header, and no earlier text had a record, so a comment may name the columns
-	hidesRecord  bool // a comment has as many fields as a record
+	head        *head // nil while it is being read
+	escape      byte  // see options.escapeChar
+	sawEscapes  bool  // a record has parsed only with escapes
+	required    int   // see head.required
+	delimiter   byte
+	wanted      []int // by column: the index of its fields in spans, or ignored or surplus
+	escapes     evidence
+	leading     bool // it has no header, and no earlier text had a record, so a comment may name the columns
+	hidesRecord bool // a comment has as many fields as a record
 
 	// Of the last text:
 	sawQuotes bool // false only if its records have none
@@ -70,10 +69,9 @@ const (
 
 // newScanner returns a scanner for a number of wanted columns.
 func newScanner(r *settings, columns int) *scanner {
-	unknown := r.escape == 0 && !r.noQuotes
 	return &scanner{
 		noQuotes: r.noQuotes, emptyLines: r.emptyLines, comment: r.comment, maxLine: r.maxLine, delimiter: r.delimiter, spans: make([][]span, columns),
-		escape: r.escapeChar(), guessEscapes: unknown, weighsEscapes: unknown,
+		escape: r.escapeChar(), weighsEscapes: r.escape == 0 && !r.noQuotes,
 	}
 }
 
@@ -83,11 +81,13 @@ func (s *scanner) begin(h *head) {
 	s.delimiter = h.delimiter
 	s.wanted = h.wanted
 	s.escape = h.escapeChar()
-	s.guessEscapes = s.weighsEscapes && s.escape == 0
 	if !h.partial {
 		s.required = h.required
 	}
 }
+
+// guessesEscapes reports whether each record must show if a backslash escapes a quote in it: see parse.
+func (s *scanner) guessesEscapes() bool { return s.weighsEscapes && s.escape == 0 }
 
 // badRecord says where a record is wrong, and why.
 type badRecord struct {
@@ -255,21 +255,12 @@ func (s *scanner) skipComment(text []byte, start int, eof bool) (next int, wrong
 	case length(text, start, start+end) > s.maxLine: // every task must find this, wherever its chunks end
 		return 0, &badRecord{from: start, to: start + end, column: -1, why: tooLong(s.maxLine), begin: start}
 	case ended:
-		s.hidesRecord = s.hidesRecord || (!s.leading || s.rows > 0) && s.hasAllFields(text[start:start+end])
+		if n := s.columns(); n > 1 && !s.hidesRecord && (!s.leading || s.rows > 0) {
+			s.hidesRecord = len(s.split(text[:start+end], start, s.escape).fields) == n
+		}
 		return min(start+end+1, len(text)), nil
 	}
 	return -1, nil
-}
-
-// hasAllFields reports whether a line has a field for each of several columns.
-func (s *scanner) hasAllFields(line []byte) bool {
-	fields, quoted := 1, false
-	for _, c := range line {
-		if quoted = quoted != (c == '"' && !s.noQuotes); c == s.delimiter && !quoted {
-			fields++
-		}
-	}
-	return fields > 1 && fields == s.columns()
 }
 
 // skipComments returns where the comments that begin at an offset end.
