@@ -50,7 +50,7 @@ type boundary struct {
 }
 
 func newBoundary(s *rangeReader) *boundary {
-	b := &boundary{settings: s.settings, file: s.file, in: &s.in, scanner: newScanner(s.settings, 0), records: s.head.records, hold: s.beginning.hold}
+	b := &boundary{settings: s.settings, file: s.file, in: &s.in, scanner: newScanner(s.settings, 0), records: s.head.records, hold: s.hold}
 	b.scanner.readOnly = true
 	b.scanner.begin(s.head)
 	b.scanner.wanted = slices.Clone(s.head.wanted)

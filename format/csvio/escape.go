@@ -36,11 +36,7 @@ func (o *options) unescaped(text []byte, f span) []byte {
 
 // endsInEscape reports whether a text ends in an odd number of escape characters, so that the next character is escaped.
 func endsInEscape(text []byte, escape byte) bool {
-	n := len(text)
-	for n > 0 && text[n-1] == escape {
-		n--
-	}
-	return (len(text)-n)%2 == 1
+	return (len(text)-len(bytes.TrimRight(text, string(rune(escape)))))%2 == 1
 }
 
 // evidence says whether a file that is read without the option Escape was written with backslash escapes. A positive value counts the

@@ -25,8 +25,7 @@ type head struct {
 	wanted     []int      // by column: the number of its cell, or a value below zero
 	header     string     // the text of the header
 	isUTF8     bool       // the text is UTF-8, whatever the option Encoding says
-	lacks      []int      // the cells that have no column
-	dirColumns dirColumns // those of them whose values the file's directories name
+	dirColumns dirColumns // the cells that have no column
 	spaces     []int      // the cells whose fields may have a space before them that does not belong to them
 	records    int64      // where the records begin
 	// required is how many fields a row must have.
@@ -288,7 +287,6 @@ func (h *head) findLacking(path string, cells []*node) (err error) {
 		if slices.Contains(h.wanted, cell) {
 			continue
 		}
-		h.lacks = append(h.lacks, cell)
 		f := n.field
 		f.Name = n.name
 		if h.dirColumns[cell], err = dirs.New(path, f); err != nil {
@@ -394,5 +392,5 @@ func inOrder(columns int, cells []*node) (names []string, wanted []int) {
 	return names, wanted
 }
 
-// dirColumns holds, by cell, the columns whose values come from a file's directory names. Other cells have nil.
+// dirColumns has the cells that a file lacks, each with the column that its directory names give, or else nil.
 type dirColumns map[int]*dirs.Column

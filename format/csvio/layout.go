@@ -29,6 +29,18 @@ type node struct {
 	within *node // the innermost enclosing struct that may have no value; nil if there is none
 }
 
+// optional returns the cells of the innermost nullable node among this one and the enclosing ones. If all of them are
+// empty, the value is absent.
+func (n *node) optional() []int {
+	if n.field.Nullable {
+		return n.cells
+	}
+	if n.within != nil {
+		return n.within.cells
+	}
+	return nil
+}
+
 func layoutOf(schema *arrow.Schema) (*layout, error) {
 	l := &layout{}
 	isPair := schema.NumFields() == 2 && schema.Field(0).Name == "key" && schema.Field(1).Name == "value"
@@ -38,9 +50,6 @@ func layoutOf(schema *arrow.Schema) (*layout, error) {
 		} else {
 			l.columns = append(l.columns, l.column(f, prefix{}))
 		}
-	}
-	for _, c := range l.columns {
-		c.place(nil)
 	}
 	seen := map[string]bool{}
 	for _, c := range l.cells {
@@ -64,8 +73,11 @@ func structOf(f arrow.Field) ([]arrow.Field, bool) {
 	return s.Fields(), true
 }
 
-// prefix has the two names of the enclosing struct, each with a dot.
-type prefix struct{ name, fallback string }
+// prefix is what a node takes from the enclosing structs.
+type prefix struct {
+	name, fallback string // each with a dot
+	within         *node
+}
 
 // column adds a column.
 func (l *layout) column(f arrow.Field, outer prefix) *node {
@@ -74,32 +86,24 @@ func (l *layout) column(f arrow.Field, outer prefix) *node {
 		plain = f.Name
 	}
 	if fields, ok := structOf(f); ok {
-		return l.group(f, prefix{outer.name + f.Name + ".", outer.fallback + plain + "."}, fields)
+		return l.group(f, prefix{outer.name + f.Name + ".", outer.fallback + plain + ".", outer.within}, fields)
 	}
 	if inner, ok := jsontext.Boxed(f); ok {
 		return l.group(f, outer, []arrow.Field{inner}) // inner has the name of f
 	}
-	n := &node{field: f, name: outer.name + f.Name, fallback: outer.fallback + plain}
+	n := &node{field: f, name: outer.name + f.Name, fallback: outer.fallback + plain, within: outer.within}
 	n.cells, l.cells = []int{len(l.cells)}, append(l.cells, n)
 	return n
 }
 
 func (l *layout) group(f arrow.Field, outer prefix, fields []arrow.Field) *node {
-	n := &node{field: f, group: true}
+	n := &node{field: f, group: true, within: outer.within}
+	if f.Nullable {
+		outer.within = n
+	}
 	for _, field := range fields {
 		inner := l.column(field, outer)
 		n.inner, n.cells = append(n.inner, inner), append(n.cells, inner.cells...)
 	}
 	return n
-}
-
-// place sets within for a node and the nodes in it.
-func (n *node) place(within *node) {
-	n.within = within
-	if n.field.Nullable {
-		within = n
-	}
-	for _, inner := range n.inner {
-		inner.place(within)
-	}
 }

@@ -1,6 +1,7 @@
 package csvio
 
 import (
+	"cmp"
 	"fmt"
 	"sync"
 
@@ -25,15 +26,18 @@ type rangeReader struct {
 
 	file *peekedFile // nil before the first chunk and after close
 	zip  *input.Hold // the memory for decompression
-	// beginning is the text read from the beginning of the file. It is nil once the range's first record is known.
-	beginning *beginning
-	head      *head // nil until it is known
-	guess     bool  // it is not proven where the records of the range begin
-	end       int64 // records that begin at this offset or later belong to other ranges
+	// Until the range's first record is known:
+	buf  []byte      // has the file's beginning, at the same offset as a chunk has its text; nil afterwards
+	size int         // of that text
+	hold *input.Hold // the memory of buf, and later that of boundary
+
+	head  *head // nil until it is known
+	guess bool  // it is not proven where the records of the range begin
+	end   int64 // records that begin at this offset or later belong to other ranges
 }
 
 func newRangeReader(r *settings, in plan.FileRange) *rangeReader {
-	return &rangeReader{settings: r, in: in, zip: input.NewHold(r.memory)}
+	return &rangeReader{settings: r, in: in, zip: input.NewHold(r.memory), hold: input.NewHold(r.memory)}
 }
 
 // chunk is the text that one read returns.
@@ -44,14 +48,6 @@ type chunk struct {
 	last  bool   // the file ends with it, or none of its records is in the range
 }
 
-// beginning is the text at the beginning of a file.
-type beginning struct {
-	buf  []byte // the text is at the same offset as in a chunk
-	size int
-	more int         // how much to read next
-	hold *input.Hold // the memory of buf, and later that of boundary
-}
-
 // next reads up to n bytes into buf, or into a larger buffer if necessary. A range's first chunk may have any size. It
 // begins with a record.
 func (s *rangeReader) next(buf []byte, n int) (chunk, error) {
@@ -59,14 +55,17 @@ func (s *rangeReader) next(buf []byte, n int) (chunk, error) {
 		buf = bufpool.Unzeroed(headroom + n + padding)
 	}
 	if s.file == nil {
-		if err := s.open(buf, n); err != nil {
+		f, err := input.Open(s.ctx, s.in)
+		if err != nil {
 			return chunk{}, err
 		}
+		s.file, s.buf = &peekedFile{File: f, peeked: s.peeked}, buf
+		s.in.Offset, s.end = f.Range()
 	}
 	if err := s.zip.Need(s.file.Window(), s.in.Path+": to decompress it"); err != nil {
 		return chunk{}, err
 	}
-	if s.beginning != nil {
+	if s.buf != nil {
 		return s.first(n)
 	}
 	if pos := s.file.Pos(); pos < s.end {
@@ -87,66 +86,56 @@ func pad(text []byte) []byte {
 	return text
 }
 
-// open opens the file. buf is for the beginning of the file; if the range begins there, n bytes are read.
-func (s *rangeReader) open(buf []byte, n int) error {
-	f, err := input.Open(s.ctx, s.in)
-	if err != nil {
-		return err
-	}
-	s.file = &peekedFile{File: f, peeked: s.peeked}
-	s.in.Offset, s.end = f.Range()
-	if s.in.Offset > 0 {
-		n = input.OverrunBytes
-	}
-	s.beginning = &beginning{buf: buf, more: n, hold: input.NewHold(s.memory)}
-	return nil
-}
-
 // first reads the file's columns and finds the range's first record.
 func (s *rangeReader) first(n int) (p chunk, err error) {
-	b := s.beginning
 	if s.head == nil {
-		if p, err = s.readHead(); err != nil {
+		if p, err = s.readHead(n); err != nil {
 			return chunk{}, err
 		}
-		b.hold.Release()
+		s.hold.Release()
 	}
 	start := s.head.records
 	if s.in.Offset > start {
 		if start, s.guess, err = newBoundary(s).find(s.in.Offset); err != nil {
 			return chunk{}, err
 		}
-		b.hold.Release()
+		s.hold.Release()
 	}
-	s.beginning = nil
+	buf := s.buf
+	s.buf = nil
 	switch {
 	case s.in.Offset == 0:
 		p.text, p.start = p.text[start:], start
 		return p, nil
 	case start >= s.end:
-		return chunk{buf: b.buf, last: true}, nil
+		return chunk{buf: buf, last: true}, nil
 	}
 	s.file.SkipTo(start)
-	return s.next(b.buf, n)
+	return s.next(buf, n)
 }
 
 // readHead reads the beginning of the file until it has the whole first record.
-func (s *rangeReader) readHead() (chunk, error) {
-	for b := s.beginning; ; b.more = b.size {
-		if need := headroom + b.size + b.more + padding; need > len(b.buf) {
-			if err := b.hold.Need(need, s.in.Path+": to read the first record"); err != nil {
+// If the range begins there, that is at least n bytes.
+func (s *rangeReader) readHead(n int) (chunk, error) {
+	if s.in.Offset > 0 {
+		n = input.OverrunBytes
+	}
+	for {
+		more := cmp.Or(s.size, n)
+		if need := headroom + s.size + more + padding; need > len(s.buf) {
+			if err := s.hold.Need(need, s.in.Path+": to read the first record"); err != nil {
 				return chunk{}, err
 			}
 			grown := bufpool.Unzeroed(need)
-			copy(grown, b.buf[:min(len(b.buf), headroom+b.size)])
-			b.buf = grown
+			copy(grown, s.buf[:min(len(s.buf), headroom+s.size)])
+			s.buf = grown
 		}
-		got, eof, err := s.file.Fill(b.buf[headroom+b.size:][:b.more])
+		got, eof, err := s.file.Fill(s.buf[headroom+s.size:][:more])
 		if err != nil {
 			return chunk{}, err
 		}
-		b.size += got
-		p := chunk{buf: b.buf, text: pad(b.buf[headroom:][:b.size]), last: eof}
+		s.size += got
+		p := chunk{buf: s.buf, text: pad(s.buf[headroom:][:s.size]), last: eof}
 		if s.head, err = s.detectHead(s.in.Path, p.text, eof, s.file.Converted()); err != nil {
 			return chunk{}, fault.WithClass(fault.User, fmt.Errorf("%s: %w", s.in.Path, err))
 		}
@@ -175,8 +164,6 @@ func (s *rangeReader) close() error {
 	f := s.file
 	s.file = nil
 	defer s.zip.Release()
-	if s.beginning != nil {
-		s.beginning.hold.Release()
-	}
+	s.hold.Release()
 	return f.Close()
 }

@@ -86,7 +86,7 @@ func (r *reader) batch(b *block) (arrow.Record, *badRecord, error) {
 	s := r.blocks.scanner
 	r.records.use(b.head.options)
 	r.dropHeaders(b)
-	for _, cell := range b.head.lacks {
+	for cell := range b.head.dirColumns {
 		s.leaveEmpty(cell)
 	}
 	for _, cell := range b.head.spaces {

@@ -16,7 +16,7 @@ type records struct {
 	*options // nil before use
 	schema   *arrow.Schema
 	layout   *layout
-	columns  []*column
+	decoders []decoder // by cell
 
 	wantsUnread bool
 	unread      []string // members of the JSON in cells that no field has
@@ -30,41 +30,15 @@ type records struct {
 	cell       int       // the cell of wrong
 }
 
-// column makes one column of a batch, or one field of a struct.
-type column struct {
-	field arrow.Field
-	cells []int // the cells of the column
-	// optional holds the cells of the innermost nullable column among this one and the enclosing ones. If all of them
-	// are empty, the value is absent.
-	optional []int
-	decode   decoder   // of the cell; nil for a struct
-	inner    []*column // the fields of a struct
-}
-
-// use takes the options of a file. It compiles the columns, unless they already read its numbers.
+// use takes the options of a file. It makes the decoders, unless they already read its numbers.
 func (r *records) use(o *options) {
 	if r.options == nil || r.decimalMark != o.decimalMark {
-		r.columns = nil
-		for _, n := range r.layout.columns {
-			r.columns = append(r.columns, newColumn(n, o, nil))
+		r.decoders = nil
+		for _, n := range r.layout.cells {
+			r.decoders = append(r.decoders, newDecoder(n.field, o))
 		}
 	}
 	r.options = o
-}
-
-// newColumn compiles a node. outer holds the optional cells of the enclosing node.
-func newColumn(n *node, o *options, outer []int) *column {
-	c := &column{field: n.field, cells: n.cells, optional: outer}
-	if n.field.Nullable {
-		c.optional = c.cells
-	}
-	if !n.group {
-		c.decode = newDecoder(n.field, o)
-	}
-	for _, inner := range n.inner {
-		c.inner = append(c.inner, newColumn(inner, o, c.optional))
-	}
-	return c
 }
 
 // batch makes a batch of the records from to end-1 that s has found in text, adding the columns that come from directory names. If any record is wrong,
@@ -75,12 +49,12 @@ func (r *records) batch(text []byte, s *scanner, from, end int, dirColumns dirCo
 		r.spans = append(r.spans, spans[from:])
 	}
 	if len(r.nulls) > 0 {
-		for _, c := range r.columns {
+		for _, c := range r.layout.cells {
 			r.dropNulls(c)
 		}
 	}
-	arrays := make([]arrow.Array, len(r.columns))
-	for i, c := range r.columns {
+	arrays := make([]arrow.Array, len(r.layout.columns))
+	for i, c := range r.layout.columns {
 		if data := r.build(c); r.wrong == nil {
 			arrays[i] = array.MakeFromData(data)
 		}
@@ -94,15 +68,10 @@ func (r *records) batch(text []byte, s *scanner, from, end int, dirColumns dirCo
 
 // dropNulls empties the fields that are words for no value. A string that is not Optional keeps such a word, because it
 // may be meant. But if the whole enclosing struct has no value, the string is emptied, too.
-func (r *records) dropNulls(c *column) {
-	for _, inner := range c.inner {
-		r.dropNulls(inner)
-	}
-	if c.decode == nil {
-		return
-	}
+func (r *records) dropNulls(c *node) {
+	optional := c.optional()
 	isText := arrow.IsBinaryLike(c.field.Type.ID())
-	if isText && len(c.optional) == 0 {
+	if isText && len(optional) == 0 {
 		return
 	}
 	isNull := func(cell, row int) bool {
@@ -113,7 +82,7 @@ func (r *records) dropNulls(c *column) {
 		if quoted := s.from > 0 && r.text[s.from-1] == '"'; quoted && isText {
 			continue
 		}
-		if isText && !c.field.Nullable && slices.ContainsFunc(c.optional, func(cell int) bool { return !isNull(cell, row) }) {
+		if isText && !c.field.Nullable && slices.ContainsFunc(optional, func(cell int) bool { return !isNull(cell, row) }) {
 			continue
 		}
 		if isNull(c.cells[0], row) {
@@ -124,20 +93,21 @@ func (r *records) dropNulls(c *column) {
 
 // build makes the data of a column. If a field is wrong, the data is not valid. The columns that follow are then
 // checked only up to that record, because they may have an earlier error.
-func (r *records) build(c *column) *array.Data {
-	absent := func(row int) bool { return r.empty(c.optional, row) }
-	if g := r.dirColumns[c.cells[0]]; g != nil && c.decode != nil {
+func (r *records) build(c *node) *array.Data {
+	optional := c.optional()
+	absent := func(row int) bool { return r.empty(optional, row) }
+	if g := r.dirColumns[c.cells[0]]; g != nil && !c.group {
 		return g.Rows(r.rows)
 	}
 	var data *array.Data
-	if c.decode != nil {
+	if !c.group {
 		cell := c.cells[0]
 		all := fields{text: r.text, spans: r.spans[cell][:r.rows], absent: absent}
 		if r.wantsUnread {
 			all.unread = &r.unread
 		}
 		var wrong *badField
-		if data, wrong = c.decode(all); wrong != nil {
+		if data, wrong = r.decoders[cell](all); wrong != nil {
 			r.wrong, r.cell, r.rows = wrong, cell, wrong.row
 			return nil
 		}
