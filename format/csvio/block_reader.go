@@ -97,6 +97,7 @@ func (b *blockReader) take(p chunk) (block, error) {
 	s := b.current
 	if b.scanner.head != s.head { // the range's first chunk
 		b.scanner.begin(s.head)
+		b.scanner.isOwn = s.head.isOwn
 		b.scanner.leading = b.noHeader && s.in.Offset == 0
 		if s.in.Offset == 0 {
 			b.bytes += p.start

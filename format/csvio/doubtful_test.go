@@ -73,6 +73,27 @@ func TestDoubtfulFiles(t *testing.T) {
 	}
 }
 
+// With other delimiters than tabs, only many lines are evidence.
+func TestStrayQuotes(t *testing.T) {
+	for _, delimiter := range []string{",", ";", "|"} {
+		file := func(lines int) string {
+			return strings.ReplaceAll("A,B,C\n1,\"a,x\n"+strings.Repeat("2,b,x\n", lines-2)+"3,c\",x\n", ",", delimiter)
+		}
+		putPart(t, file(9))
+		if got, err := local.Collect(t.Context(), readPairs(engine.NewJob("few"))); err != nil || len(got) != 1 {
+			t.Errorf("%q, %v", got, err)
+		}
+		putPart(t, file(10))
+		_, err := local.Collect(t.Context(), readPairs(engine.NewJob("many")))
+		faulttest.Want(t, err, fault.User, "csvio.NoQuotes()", `csvio.Escape('"')`)
+		for rows, option := range map[int]csvio.Option{10: csvio.NoQuotes(), 1: csvio.Escape('"')} {
+			if got, err := local.Collect(t.Context(), readPairs(engine.NewJob("told"), option)); err != nil || len(got) != rows {
+				t.Errorf("%q, %v", got, err)
+			}
+		}
+	}
+}
+
 func TestEscapesUnderLimit(t *testing.T) {
 	putPart(t, "A,B\n"+strings.Repeat(`1,"x,C:\\dir"`+"\n", 100_000))
 	_, err := local.Collect(t.Context(), engine.Limit(readPairs(engine.NewJob("limit")), 1))
@@ -87,8 +108,8 @@ func TestHeaderThatRunsOn(t *testing.T) {
 }
 
 func TestOwnOutputIsNotDoubted(t *testing.T) {
-	type row struct{ A, B, Day string }
-	want := []row{{"A", "B", "1"}, {"1", `x,C:\\dir`, "1"}}
+	type row struct{ A, B, C, Day string }
+	want := []row{{"A", "B", "C", "1"}, {"1", `x,C:\\dir`, "", "1"}, {strings.Repeat("1,2,3\n", 10), "", "", "1"}}
 	t.Chdir(t.TempDir())
 	job := engine.NewJob("write")
 	csvio.WriteWith(engine.FromSlice(job, want), "out", sink.By("Day"))

@@ -41,10 +41,11 @@ type scanner struct {
 	// weighsEscapes is set if no option says whether a backslash escapes a quote.
 	weighsEscapes bool
 	// Of the file that the text is from:
-	head        *head // nil while it is being read
-	escape      byte  // see options.escapeChar
-	sawEscapes  bool  // a record has parsed only with escapes
-	required    int   // see head.required
+	isOwn       func() bool // see head.isOwn; nil unless the task itself scans
+	head        *head       // nil while it is being read
+	escape      byte        // see options.escapeChar
+	sawEscapes  bool        // a record has parsed only with escapes
+	required    int         // see head.required
 	delimiter   byte
 	wanted      []int // by column: the index of its fields in spans, or ignored or surplus
 	escapes     evidence
@@ -287,7 +288,7 @@ func (s *scanner) end(text []byte, start, mark, fields int, eof bool) (next int,
 		return mark + 1, nil
 	case fields != len(s.wanted):
 		return s.repair(text, start, eof)
-	case s.sawQuotes && s.delimiter == '\t' && s.weighsEscapes && areRows(text[start:mark], fields):
+	case s.sawQuotes && s.weighsEscapes && s.areRows(text[start:mark], fields):
 		const why = `has quotes around lines that each have all fields: if quotes are plain characters in this file, ` +
 			`give Read the option csvio.NoQuotes(); if not, csvio.Escape('"')`
 		return 0, &badRecord{from: start, to: mark, column: -1, why: why, begin: start, next: mark + 1}
@@ -297,18 +298,22 @@ func (s *scanner) end(text []byte, start, mark, fields int, eof bool) (next int,
 	return mark + 1, nil
 }
 
-// areRows reports whether a record with tabs between its fields has several lines that could each be a row. Databases
-// write such files without quoting, so two quotes in their texts would merge the rows between them.
-func areRows(record []byte, fields int) bool {
-	if fields == 1 || bytes.IndexByte(record, '\n') < 0 {
+// areRows reports whether a record has several lines that could each be a row. Databases write files without quoting,
+// so two quotes in their texts would merge the rows between them.
+func (s *scanner) areRows(record []byte, fields int) bool {
+	leastLines, leastFields := 2, 2
+	if s.delimiter != '\t' { // other delimiters are common in texts, so a few lines have the right number by chance
+		leastLines, leastFields = 10, 3
+	}
+	if fields < leastFields || bytes.Count(record, []byte{'\n'})+1 < leastLines {
 		return false
 	}
 	for line := range bytes.Lines(record) {
-		if bytes.Count(line, []byte{'\t'}) != fields-1 {
+		if bytes.Count(line, []byte{s.delimiter}) != fields-1 {
 			return false
 		}
 	}
-	return true
+	return s.isOwn == nil || !s.isOwn()
 }
 
 // recordOf returns the text of a row, with its line end.
