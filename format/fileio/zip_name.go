@@ -33,6 +33,12 @@ func memberName(h *zip.FileHeader) string {
 	return name
 }
 
+// mayHaveLostCharacter reports whether a backslash in a name may be the second byte of a character, as in Shift JIS.
+func mayHaveLostCharacter(h *zip.FileHeader) bool {
+	_, isKnown := unicodePath(h)
+	return !isKnown && strings.Contains(strings.ToValidUTF8(h.Name, "\x00"), "\x00\\")
+}
+
 // unicodePath returns the name in the Unicode Path field. That has the checksum of the plain name, which shows whether a program has renamed
 // the member without updating the field.
 func unicodePath(h *zip.FileHeader) (string, bool) {
