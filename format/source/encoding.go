@@ -19,7 +19,8 @@ import (
 func Encoding(name string) Option {
 	e, err := ianaindex.IANA.Encoding(name)
 	if err != nil || e == nil {
-		err = fmt.Errorf(`source.Encoding knows no encoding %q: give an IANA name such as "windows-1252" or "utf-16le"`, name)
+		err = fmt.Errorf(`source.Encoding knows no encoding %q: give an IANA name such as "utf-8", "windows-1252", `+
+			`"iso-8859-1" or "utf-16le"; for UTF-32 without a byte order mark, use source.EncodedAs`, name)
 		return func(o *options) { o.err = errors.Join(o.err, err) }
 	}
 	switch e {

@@ -129,6 +129,7 @@ func TestBytesThatAreNoCharacter(t *testing.T) {
 func TestEncodingMistakes(t *testing.T) {
 	for want, read := range map[string]func(*engine.Job){
 		`knows no encoding "ansi"`:     func(job *engine.Job) { textio.ReadWith(job, "in", source.Encoding("ansi")) },
+		`"utf-8", "windows-1252"`:      func(job *engine.Job) { textio.ReadWith(job, "in", source.Encoding("utf8")) },
 		"parquetio.Read reads no text": func(job *engine.Job) { parquetio.Read[string](job, "in", source.Encoding("latin1")) },
 	} {
 		job := engine.NewJob("mistake")

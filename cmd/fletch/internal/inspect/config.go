@@ -54,7 +54,7 @@ func (c *Config) Validate() error {
 	case c.TimeLayout != "" && probe.With(csvio.TimeLayout(c.TimeLayout)).Err != nil:
 		return fmt.Errorf("--time-layout is %q: write how the files would have January 2, 2006, such as 02/01/2006 if the day comes first", c.TimeLayout)
 	case c.Encoding != "" && source.EncodingOf(source.Encoding(c.Encoding)) == nil:
-		return fmt.Errorf("--encoding is %q: give an IANA name such as windows-1252 or utf-16le", c.Encoding)
+		return fmt.Errorf("--encoding is %q: give an IANA name such as utf-8, windows-1252 or utf-16le", c.Encoding)
 	case c.Quotes == "no" && c.Escape != nil && *c.Escape != 0:
 		return errors.New("--escape applies only within quotes: leave out either it or --quotes no")
 	case c.Snapshot != "" && c.AsOf != nil:
