@@ -122,11 +122,9 @@ func (b *blockReader) take(p chunk) (block, error) {
 	switch {
 	case found.wrong != nil:
 	case p.last || found.start+int64(found.end) >= s.end && b.skipping == nil:
-		b.rest = nil
-		if err := errors.Join(b.checkEscapes(), s.close()); err != nil {
+		if err := errors.Join(b.checkEscapes(), b.endRange()); err != nil {
 			return block{}, err
 		}
-		b.nextFile()
 	case !b.reading.Pending():
 		n := input.OverrunBytes
 		if within || b.skipping != nil {
@@ -229,14 +227,11 @@ func (b *blockReader) nextFile() {
 	}
 }
 
-// skip skips the remainder of a block's range.
-func (b *blockReader) skip(of block) error {
-	if b.current != of.from {
-		return nil
-	}
+// endRange leaves out what remains of the current range, and starts to read the next one.
+func (b *blockReader) endRange() error {
 	b.reading.Discard()
 	b.rest, b.incomplete = nil, false
-	err := of.from.close()
+	err := b.current.close()
 	b.nextFile()
 	return err
 }
@@ -252,17 +247,15 @@ func (b *blockReader) read(n int) {
 }
 
 // close waits for a read in progress.
-func (b *blockReader) close() error {
+func (b *blockReader) close() (err error) {
 	if b.scanner.hidesRecord && b.onComment != nil {
 		b.onComment()
 	}
-	b.reading.Discard()
+	b.files = nil
+	if b.current != nil {
+		err = b.endRange()
+	}
 	b.text.Release()
 	b.ahead.Release()
-	if b.current == nil {
-		return nil
-	}
-	s := b.current
-	b.current, b.files = nil, nil
-	return s.close()
+	return err
 }

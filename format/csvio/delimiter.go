@@ -33,7 +33,8 @@ func (r *settings) detectHead(path string, text []byte, eof, converted bool) (*h
 	case h == nil && len(others) == 1 && !r.hasDelimiter:
 		return others[0], nil
 	case h == nil && len(others) > 0 && r.noHeader: // with a header, the error has this advice
-		return nil, fmt.Errorf("%w: if the delimiter is %q, give Read the option csvio.Delimiter(%[2]q)", err, others[0].delimiter)
+		const advice = "%w: if the delimiter is %q, give Read the option csvio.Delimiter(%[2]q)"
+		return nil, fmt.Errorf(advice, err, others[0].delimiter)
 	}
 	for _, other := range others {
 		if _, wrong := r.scanBeginning(other, text, eof); h != nil && wrong == nil {

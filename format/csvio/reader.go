@@ -64,7 +64,10 @@ func (r *reader) next() (arrow.Record, error) {
 		}
 		switch {
 		case wrong != nil && b.guess:
-			if err := r.blocks.skip(b); err != nil {
+			if r.blocks.current != b.from { // the block was the last of its range
+				break
+			}
+			if err := r.blocks.endRange(); err != nil {
 				return nil, err
 			}
 		case wrong != nil:

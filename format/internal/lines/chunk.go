@@ -42,7 +42,8 @@ func (in *rangeReader) beginChunks(from, first int64) error {
 // nextChunk is next for Config.Chunked.
 func (in *rangeReader) nextChunk() (Block, error) {
 	last, err := in.read()
-	if err != nil && (len(in.rest) == 0 || exec.DamageOf(err) == nil) { // rest may have whole records, and the damage comes again
+	// rest may have whole records, and the damage comes again.
+	if err != nil && (len(in.rest) == 0 || exec.DamageOf(err) == nil) {
 		return Block{}, err
 	}
 	n := len(in.rest)
