@@ -155,6 +155,7 @@ func checkWhole(t tester, content []byte, how setup) (checkRanges func(lookBack 
 		for _, in := range ranges {
 			r := newTestReader(t, textColumns(columns), maxLine, []plan.FileRange{in}, append(how.options, NoHeader(), Delimiter(rune(how.delimiter)))...)
 			r.blocks.readSize, r.blocks.lookBack, r.blocks.memory = how.readSize, how.lookBack, &inputtest.Memory{Limit: how.memory}
+			r.blocks.onEscapes = func() {} // each range doubts by its own records, which escape_test.go covers
 			r.blocks.reject = func(_ string, offset int64, record []byte, why error) (bool, error) {
 				o.quarantined = append(o.quarantined, fmt.Sprintf("%d: %q", offset, record))
 				return true, nil
