@@ -3,6 +3,7 @@ package lines
 import (
 	"bytes"
 	"context"
+	"slices"
 
 	"fletch/engine/plan"
 	"fletch/format/internal/input"
@@ -76,6 +77,9 @@ func (in *rangeReader) next() (_ Block, err error) {
 // take returns the first n bytes of rest as a block.
 func (in *rangeReader) take(n int, last bool) Block {
 	b := Block{Start: in.start(), Text: in.rest[:n], Last: last}
+	if !last { // nothing may be appended in place of the rest
+		b.Text = slices.Clip(b.Text)
+	}
 	in.rest = in.rest[n:]
 	return b
 }
