@@ -277,7 +277,7 @@ soak: ## Run the randomized tests for several hours, with a new seed: RUN=kills,
 	$(if $(filter real-stores,$(RUNS)),test/install-tools.sh stores && go test -tags=stores ./test/stores -count=1 -vet=off -timeout=0 -v)
 	$(if $(filter arm64,$(RUNS)),test/install-tools.sh qemu && go test -tags=soak ./test/arm64 -count=1 -vet=off -timeout=0 -v)
 	$(if $(filter arm64,$(RUNS)),@$(ON_ARM64) -short -skip=$(LONG)$(SECCOMP) $(filter-out ./test/smoke,$(CORE)) ./engine/internal/getter $(TALLY))
-	$(if $(filter newest-go,$(RUNS)),$(NEWEST_GO) $(TEST) $(CORE) ./internal/data/convert ./format/internal/form ./format/internal/jsontext ./format/jsonio ./connector)
+	$(if $(filter newest-go,$(RUNS)),$(NEWEST_GO) FLETCH_TEST_SEED=1 $(TEST) $(CORE) ./internal/data/convert ./format/internal/form ./format/internal/jsontext ./format/jsonio ./connector)
 	$(if $(filter properties,$(RUNS)),RAPID_CHECKS=1000 go test -count=1 -vet=off -timeout=0 \
 		$$(git grep -lE 'pgregory.net/rapid|fletch/test/seed' -- '*_test.go' ':!test' ':!bench' ':!local' | xargs dirname | sort -u | sed 's|^|./|'))
 
