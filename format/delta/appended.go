@@ -34,11 +34,7 @@ func (s *scanner) scanAppended(ctx context.Context) (err error) {
 	}
 	f := &follower{target: s, scan: scan, known: newFileSet(l.store)}
 	if base, expired := l.segment(since.version); expired == nil {
-		observe := func(a *fileAction) error {
-			s.times.observe(a)
-			return nil
-		}
-		if err := f.start(ctx, base, since.version, observe); err != nil {
+		if err := f.start(ctx, base, since.version, func(*fileAction) error { return nil }); err != nil {
 			return err
 		}
 	}

@@ -54,7 +54,7 @@ func (h head) Prepare(ctx context.Context, c *tablesink.Commit) (tablesink.Publi
 			return nil, err
 		}
 	}
-	if err := s.checkZone(); err != nil {
+	if err := s.checkDoubt(); err != nil {
 		return nil, err
 	}
 	if c.Key != "" {

@@ -41,7 +41,6 @@ func (s *successor) replaces(a *fileAction) (bool, error) {
 	case s.Mode == tablesink.Append:
 		return false, nil
 	}
-	s.survey.times.observe(a)
 	constants, doubts := s.survey.times.constants(a)
 	var values []table.Value
 	for _, c := range constants {
@@ -118,15 +117,15 @@ func (s *successor) removeFiles(ctx context.Context) error {
 	})
 }
 
-// checkZone refuses a commit that may remove the wrong partitions. The error is a conflict, so that the next
+// checkDoubt refuses a commit that may remove the wrong partitions. The error is a conflict, so that the next
 // run, which may have other records, does not try to complete this commit.
-func (s *successor) checkZone() error {
+func (s *successor) checkDoubt() error {
 	switch d := s.doubted; {
 	case d == nil:
 		return nil
 	case d.twice:
 		return fmt.Errorf("%w with rows of both times, or after deleting that partition", tablesink.Conflict("%v", d))
 	default:
-		return fmt.Errorf("%w with %s", tablesink.Conflict("%s", s.survey.times.explain(d)), zoneAdvice(writeZone))
+		return fmt.Errorf("%w with %s", tablesink.Conflict("%v", d), zoneAdvice(writeZone))
 	}
 }

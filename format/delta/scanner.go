@@ -30,16 +30,13 @@ func (s *scanner) run(ctx context.Context, probing bool) error {
 	switch err := list(ctx); {
 	case err != nil:
 		return err
-	case s.times.contradictsOption():
-		s.scan.Assume(s.times.contradiction(readZone))
 	case s.doubted == nil:
 	case s.doubted.twice:
 		s.scan.Assume(fmt.Sprintf("%v, and is read as the earlier time, as in Spark", s.doubted))
 	case probing:
-		s.scan.Assume(fmt.Sprintf("%s, so it is shown as UTC: a job needs %s",
-			s.times.explain(s.doubted), zoneAdvice(readZone)))
+		s.scan.Assume(fmt.Sprintf("%v, so it is shown as UTC: a job needs %s", s.doubted, zoneAdvice(readZone)))
 	default:
-		return table.Errorf("%s: add %s", s.times.explain(s.doubted), zoneAdvice(readZone))
+		return table.Errorf("%v: add %s", s.doubted, zoneAdvice(readZone))
 	}
 	return nil
 }
@@ -54,7 +51,6 @@ func (s *scanner) scanAll(ctx context.Context) error {
 
 // offer calls add with the file of an action, unless none of its rows can match.
 func (s *scanner) offer(a *fileAction, add func(table.File) error) (err error) {
-	s.times.observe(a)
 	constants, doubts := s.times.constants(a)
 	stats := newStatistics(orZero(a.Stats))
 	if s.doubted == nil && len(doubts) > 0 && s.mayMatch(stats, constants, doubts) {

@@ -53,7 +53,6 @@ func (s *survey) read(ctx context.Context, maxFiles int) error {
 		if _, doubts := s.times.constants(a); len(doubts) > 0 {
 			s.doubted = &doubts[0]
 		}
-		s.times.observe(a)
 		s.noteSpelling(a)
 		return nil
 	}))
@@ -89,47 +88,38 @@ func (s *survey) noteSpelling(a *fileAction) {
 	}
 }
 
-// wantsLocalTimes reports whether Spark would write local times. If nothing tells, a job that names a zone says so.
-func (s *survey) wantsLocalTimes() bool {
-	switch {
-	case len(s.times.columns) == 0:
-		return false
-	case s.spark > 0 && slices.Compare(s.delta[:], []int{3, 3}) < 0:
-		return true
-	}
-	return !s.foreignZoned && (s.localTimes || s.of.zone != nil && s.spark == 0)
+// hasOldSpark reports whether the table's Spark writes all timestamps in local time.
+func (s *survey) hasOldSpark() bool {
+	return s.spark > 0 && slices.Compare(s.delta[:], []int{3, 3}) < 0
 }
 
-// spelling follows Spark. Unless the job names the zone, times are written with one, so they are right in any zone.
+// spelling follows Spark. If nothing tells that it writes local times, a job that names a zone says so.
 func (s *survey) spelling() spelling {
 	out := spelling{exponents: s.spark < 4 && (s.spark > 0 || s.exponents)}
-	if s.wantsLocalTimes() {
+	if s.hasOldSpark() || !s.foreignZoned && (s.localTimes || s.spark == 0) {
 		out.zone = s.of.zone
 	}
 	return out
 }
 
-func (h head) Review(ctx context.Context, mode tablesink.Mode) (string, error) {
+// checkZone fails if the job has to name the zone of the table's local times.
+func (h head) checkZone(ctx context.Context, mode tablesink.Mode) error {
 	s, files, replaces := newSurvey(h.snapshot), surveyedFiles, mode == tablesink.ReplacePartitions
+	if h.zone != nil || len(s.times.columns) == 0 {
+		return nil
+	}
 	if replaces {
 		files = math.MaxInt
 	}
-	if err := s.read(ctx, files); err != nil {
-		return "", err
-	}
-	const local = "the table's partition values are in local time"
-	root, advice := h.log.store.Root, zoneAdvice(writeZone)
-	switch {
-	case s.times.contradictsOption():
-		return root + ": " + s.times.contradiction(writeZone), nil
-	case h.zone != nil:
+	switch err := s.read(ctx, files); {
+	case err != nil:
+		return err
 	case replaces && s.doubted != nil:
-		return "", table.Errorf("%s, so %s could remove the wrong rows: add %s",
-			s.times.explain(s.doubted), tablesink.PartitionsOption, advice)
-	case replaces && s.wantsLocalTimes():
-		return "", table.Errorf("%s, and it does not record the zone: add %s", local, advice)
-	case s.wantsLocalTimes():
-		return root + ": " + local + ", so Spark's dynamic overwrite may miss the new rows: add " + advice, nil
+		return table.Errorf("%v, so %s could remove the wrong rows: add %s",
+			s.doubted, tablesink.PartitionsOption, zoneAdvice(writeZone))
+	case s.hasOldSpark() || s.doubted != nil && !s.foreignZoned:
+		return table.Errorf("the table's partition values are in a local time whose zone it does not record, "+
+			"so Spark's dynamic overwrite would miss the new rows: add %s", zoneAdvice(writeZone))
 	}
-	return "", nil
+	return nil
 }

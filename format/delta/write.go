@@ -47,9 +47,9 @@ func Create() sink.Option { return sink.Own(writeOp, tablesink.CreateOption) }
 // ReplacePartitions removes the earlier rows of each partition for which the job has a record.
 func ReplacePartitions() sink.Option { return sink.Own(writeOp, tablesink.PartitionsOption) }
 
-// WriteZone is ReadZone for Write. ReplacePartitions needs it to find the partitions that Spark has written in local
-// time. New values are written in that time too, so that Spark's dynamic overwrite finds them. delta-rs and other
-// engines take such values for UTC, so use it only for tables that Spark writes.
+// WriteZone is ReadZone for Write, which fails without it if Spark writes the table's partition values in local time.
+// New values are written in that time too, so that Spark's dynamic overwrite finds them. delta-rs and other engines
+// take such values for UTC, so use it only for tables that Spark writes.
 func WriteZone(name string) sink.Option {
 	return sink.Own(writeOp, fmt.Sprintf("%s(%q)", writeZone, name))
 }

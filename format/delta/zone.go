@@ -3,7 +3,6 @@ package delta
 import (
 	"fmt"
 	"path"
-	"slices"
 	"strings"
 	"time"
 
@@ -41,11 +40,6 @@ type partitionTimes struct {
 	schema  *schema
 	zone    *time.Location // that the job has named, or nil
 	columns []int          // in schema.partitions
-	clues   [][]string     // the paths of the statistics that may show a writer's zone
-
-	// evidence is a clause that shows another zone than the named one, or else than UTC. It may be empty.
-	evidence string
-	applied  bool // a value was taken to be in the named zone
 }
 
 // newPartitionTimes leaves the columns that are not used in UTC.
@@ -56,11 +50,6 @@ func newPartitionTimes(s *snapshot, used func(*table.Field) bool) *partitionTime
 			p.columns = append(p.columns, i)
 		}
 	}
-	table.Walk(s.schema.Fields, func(f *table.Field) {
-		if clue := s.schema.statsPaths[f]; isInstant(f) && clue != nil && !slices.Contains(s.schema.partitions, f) {
-			p.clues = append(p.clues, clue)
-		}
-	})
 	return p
 }
 
@@ -81,8 +70,8 @@ func (p *partitionTimes) constants(a *fileAction) (constants []table.Constant, d
 			c.Value = f.Int(meant.UnixMicro())
 		case p.zone != nil:
 			d.first, d.last = instants(d.local, p.zone)
-			c.Value, d.twice, p.applied = f.Int(d.first.UnixMicro()), true, true
-		case !meansUTC(a, text) || p.evidenceIn(a) != "":
+			c.Value, d.twice = f.Int(d.first.UnixMicro()), true
+		case !meansUTC(a, text):
 			d.first, d.last = d.local.Add(-timetext.MaxJavaOffset), d.local.Add(timetext.MaxJavaOffset)
 		}
 		if !d.first.Equal(d.last) {
