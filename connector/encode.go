@@ -9,12 +9,19 @@ import (
 	"fletch/internal/data/convert"
 )
 
+// MarshalJSON is json.Marshal, but fails if a string is not UTF-8. Package json would silently replace its bytes.
+func MarshalJSON(value any) ([]byte, error) {
+	text, err := json.Marshal(value)
+	if err == nil && convert.CheckReplaced(text, value) != nil {
+		return nil, fmt.Errorf("a string in %.200s is not UTF-8: "+
+			"use a []byte, or name the encoding of the input with source.Encoding", text)
+	}
+	return text, err
+}
+
 // encode returns a split or a receipt as JSON.
 func encode[V any](what string, value V) (string, error) {
-	text, err := json.Marshal(&value)
-	if err == nil && convert.CheckReplaced(text, value) != nil {
-		err = fmt.Errorf("a string in %.200s is not UTF-8: use a []byte", text)
-	}
+	text, err := MarshalJSON(&value)
 	if err != nil {
 		return "", Permanent(fmt.Errorf("encode a %s: %w", what, err))
 	}

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"reflect"
-	"slices"
-	"unicode/utf8"
+
+	"fletch/connector"
 )
 
 const jsonbVersion = 1
@@ -44,39 +44,8 @@ func decodeJSON(from []byte, to reflect.Value) error {
 }
 
 func encodeJSON(to []byte, from reflect.Value) ([]byte, error) {
-	text, err := json.Marshal(from.Addr().Interface())
-	// Package json escapes the character only before Go 1.27.
-	suspect := bytes.Contains(text, []byte(`\ufffd`)) || bytes.Contains(text, []byte("\ufffd"))
-	if err == nil && suspect && hasInvalidString(from, 0) { // package json has replaced its bytes
-		err = errors.New("a string in the value is not UTF-8: name the encoding of the input with source.Encoding")
-	}
+	text, err := connector.MarshalJSON(from.Addr().Interface())
 	return append(to, text...), err
-}
-
-// hasInvalidString reports whether a value has a string that is not UTF-8. The depth ends cycles that a type's methods don't follow.
-func hasInvalidString(v reflect.Value, depth int) bool {
-	const maxDepth = 64
-	var parts []reflect.Value
-	switch v.Kind() {
-	case reflect.String:
-		return !utf8.ValidString(v.String())
-	case reflect.Pointer, reflect.Interface:
-		parts = append(parts, v.Elem())
-	case reflect.Struct:
-		for f, value := range v.Fields() {
-			if (f.IsExported() || f.Anonymous) && f.Tag.Get("json") != "-" {
-				parts = append(parts, value)
-			}
-		}
-	case reflect.Map, reflect.Slice, reflect.Array:
-		if !isBytes(v.Type()) {
-			for key, value := range v.Seq2() {
-				parts = append(parts, key, value)
-			}
-		}
-	default:
-	}
-	return depth < maxDepth && slices.ContainsFunc(parts, func(part reflect.Value) bool { return hasInvalidString(part, depth+1) })
 }
 
 // jsonbCodec is jsonCodec after a byte with the version of the format.
