@@ -65,7 +65,7 @@ func checkCharacters(text []byte, characters *charmap.Charmap) error {
 	return nil
 }
 
-// fitCheck returns the check of the type's length, precision or labels, or nil.
+// fitCheck returns the check of the type's length, precision, fields or labels, or nil.
 func (t *dataType) fitCheck() textCheck {
 	const maxNameBytes, microseconds = 63, 6
 	places := microseconds
@@ -81,11 +81,14 @@ func (t *dataType) fitCheck() textCheck {
 		return lengthCheck(maxNameBytes, true, false)
 	case pgtype.QCharOID:
 		return checkOneByte
-	case pgtype.TimeOID, pgtype.TimetzOID, pgtype.IntervalOID,
+	case pgtype.TimeOID, pgtype.TimetzOID, pgtype.TimestampOID, pgtype.TimestamptzOID, pgtype.IntervalOID,
 		pgtype.TsrangeOID, pgtype.TstzrangeOID, pgtype.TsmultirangeOID, pgtype.TstzmultirangeOID:
 		return secondsCheck(places)
 	case moneyOID:
 		return moneyCheck(t.money)
+	}
+	if t.fields != nil {
+		return compositeCheck(t.fields)
 	}
 	if t.labels == nil {
 		return nil

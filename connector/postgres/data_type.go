@@ -20,6 +20,7 @@ type dataType struct {
 	labels     map[string]bool // of an enum, whose binary form is its label; nil for other types
 	encoding   string          // of the database
 	money      string          // how the server prints 1000 of the type money; empty for other types
+	fields     []*dataType     // of a composite type
 	element    *dataType       // of an array
 	elementOID uint32          // as declared, which may be a domain
 }
@@ -55,10 +56,10 @@ func lookUpType(ctx context.Context, s session, id typeID) (*dataType, error) {
 		return t, nil
 	}
 	var base typeID
-	var enum bool
+	var kind string
 	err := s.QueryRow(ctx, `
-		SELECT format_type(oid, -1), typtype = 'e', typbasetype, typtypmod, CASE WHEN typinput = 'array_in'::regproc THEN typelem ELSE 0 END
-		FROM pg_type WHERE oid = $1`, id.oid).Scan(&t.name, &enum, &base.oid, &base.modifier, &t.elementOID)
+		SELECT format_type(oid, -1), typtype::text, typbasetype, typtypmod, CASE WHEN typinput = 'array_in'::regproc THEN typelem ELSE 0 END
+		FROM pg_type WHERE oid = $1`, id.oid).Scan(&t.name, &kind, &base.oid, &base.modifier, &t.elementOID)
 	switch {
 	case err != nil:
 		return nil, err
@@ -66,12 +67,29 @@ func lookUpType(ctx context.Context, s session, id typeID) (*dataType, error) {
 		return lookUpType(ctx, s, base)
 	case t.elementOID != 0:
 		t.element, err = lookUpType(ctx, s, typeID{t.elementOID, id.modifier})
-	case enum:
+	case kind == "c":
+		t.fields, err = lookUpFields(ctx, s, id.oid)
+	case kind == "e":
 		err = s.QueryRow(ctx, "SELECT coalesce(json_object_agg(enumlabel, true), '{}') FROM pg_enum WHERE enumtypid = $1", id.oid).Scan(&t.labels)
 	case id.oid == moneyOID:
 		err = s.QueryRow(ctx, "SELECT 1000::money::text").Scan(&t.money)
 	}
 	return t, err
+}
+
+func lookUpFields(ctx context.Context, s session, oid uint32) ([]*dataType, error) {
+	type attribute struct {
+		Type     uint32
+		Modifier int32
+	}
+	ids, err := structs[attribute](ctx, s, `
+		SELECT atttypid, atttypmod FROM pg_type t JOIN pg_attribute ON attrelid = typrelid
+		WHERE t.oid = $1 AND attnum > 0 AND NOT attisdropped ORDER BY attnum`, oid)
+	fields := make([]*dataType, len(ids))
+	for i := 0; i < len(ids) && err == nil; i++ {
+		fields[i], err = lookUpType(ctx, s, typeID{ids[i].Type, ids[i].Modifier})
+	}
+	return fields, err
 }
 
 // textType returns "text" or "text[]" if the server has to cast values to that type and from it, because their binary form is unknown.

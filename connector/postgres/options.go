@@ -60,6 +60,15 @@ func SplitBy(column string) ReadOption {
 	})
 }
 
+// Repeatable declares that a source with SplitBy has the same rows each time it is read. Without it, the job fails if
+// the server shows a reason for doubt, such as a volatile function or a foreign table.
+func Repeatable() ReadOption {
+	return readOption(func(s *source) error {
+		s.repeatable = true
+		return nil
+	})
+}
+
 // VisibleRows reads the rows that row-level security shows to the user. Without it, hidden rows fail the job.
 func VisibleRows() ReadOption {
 	return readOption(func(s *source) error {

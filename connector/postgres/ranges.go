@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"sort"
+	"strings"
 )
 
 const (
@@ -23,6 +25,11 @@ func (s *source) divide(ctx context.Context, holder session, sel *selection) (ra
 	var l layout
 	if s.query == "" {
 		if l, err = sel.table.layout(ctx, holder); err != nil {
+			return nil, err
+		}
+	}
+	if s.splitBy != "" && !s.repeatable {
+		if err := sel.checkRepeatable(ctx, holder); err != nil {
 			return nil, err
 		}
 	}
@@ -78,6 +85,31 @@ func (l layout) ranges(connections int) []string {
 		bounds = append(bounds, fmt.Sprintf("'(%d,0)'", page))
 	}
 	return between("ctid", bounds)
+}
+
+// unorderedLimit finds a LIMIT that takes whichever rows the server's parallel workers deliver first.
+var unorderedLimit = regexp.MustCompile(`Limit\n\s*->  Gather\n`)
+
+// checkRepeatable fails if the plan shows that each range may be cut from other rows.
+func (sel *selection) checkRepeatable(ctx context.Context, holder session) error {
+	// Since version 12, the server inlines a WITH query unless it has a volatile function.
+	query := "EXPLAIN (COSTS OFF) WITH fletch_rows AS (" + sel.statement("true") + ") TABLE fletch_rows"
+	lines, err := list[string](ctx, holder, query, sel.args...)
+	plan := strings.Join(lines, "\n")
+	derived := sel.table.oid == 0 || sel.table.kind == "v" // a stored row is in one range, whatever Where calls
+	var cause string
+	switch {
+	case strings.Contains(plan, "Foreign Scan"):
+		cause = "a foreign table, which is outside the snapshot"
+	case derived && holder.version() >= 12 && strings.Contains(plan, "CTE Scan on fletch_rows"):
+		cause = "a volatile function"
+	case unorderedLimit.MatchString(plan):
+		cause = "a LIMIT without ORDER BY"
+	default:
+		return err
+	}
+	return refuse("SplitBy could lose or repeat rows, because each range evaluates %s: leave out SplitBy, "+
+		"or add the option postgres.Repeatable() if the rows are the same each time", cause)
 }
 
 // columnRanges divides rows at the quantiles of a sample. Equal values are in one range.

@@ -45,6 +45,7 @@ type source struct {
 	fields      []field
 	condition   string
 	splitBy     string
+	repeatable  bool
 	visibleRows bool
 	connections int
 	gate        *gate
@@ -196,6 +197,11 @@ func (s *source) readIn(ctx context.Context, reader session, part split, record 
 	}
 	if err := sel.scan(ctx, reader, part.Range, s.writtenTypes(), record, emit); err != nil {
 		return explainPolicy(err)
+	}
+	if !s.visibleRows && !part.NoPolicy { // by now, the statement's functions have locked their tables
+		if err := checkLockedVisible(ctx, reader); err != nil {
+			return err
+		}
 	}
 	_, err = sel.verifyNames(ctx, reader, verified) // the scan has resolved the names again, and so have the functions that it has called
 	return err

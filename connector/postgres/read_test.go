@@ -264,3 +264,38 @@ func TestPlanRefuses(t *testing.T) {
 	}
 	d.nothingLeft()
 }
+
+func TestSplitByNeedsRepeatableRows(t *testing.T) {
+	t.Parallel()
+	d := newDatabase(t, "CREATE TABLE items (id bigint, name text)", insertItems("items", 1, 100),
+		"CREATE VIEW shuffled AS SELECT * FROM items ORDER BY random() LIMIT 100",
+		"CREATE EXTENSION file_fdw", "CREATE SERVER files FOREIGN DATA WRAPPER file_fdw",
+		"CREATE FOREIGN TABLE outside (id bigint, name text) SERVER files OPTIONS (filename '/dev/null')")
+	parallel := d.url + "&parallel_setup_cost=0&parallel_tuple_cost=0&min_parallel_table_scan_size=0"
+	for _, c := range []struct {
+		from Relation
+		want string
+	}{
+		{Table("shuffled"), "a volatile function"},
+		{Query("SELECT * FROM items WHERE random() < $1", 2.0), "a volatile function"},
+		{Query("TABLE items UNION ALL TABLE outside"), "a foreign table"},
+		{Query("TABLE items LIMIT 100"), "a LIMIT without ORDER BY"},
+		{Query("TABLE items ORDER BY id LIMIT 100"), ""},
+		{Query("WITH i AS MATERIALIZED (TABLE items) SELECT * FROM i WHERE id <= (SELECT max(id) FROM i)"), ""},
+	} {
+		options := []ReadOption{SplitBy("id")}
+		if c.want != "" {
+			_, err := collect[item](t, parallel, c.from, options...)
+			refused(t, err, c.want)
+			refused(t, err, "postgres.Repeatable()")
+			_, err = collect[item](t, parallel, c.from)
+			must(t, err)
+			options = append(options, Repeatable())
+		}
+		got, err := collect[item](t, parallel, c.from, options...)
+		must(t, err)
+		sameItems(t, got, items(1, 100))
+	}
+	_, err := collect[item](t, d.url, Table("items"), Where("random() < 0.5"), SplitBy("id"))
+	must(t, err)
+}

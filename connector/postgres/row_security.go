@@ -93,7 +93,7 @@ func explainPolicy(err error) error {
 }
 
 // checkAllVisible fails if row-level security may hide rows from the statement, whose tables must be locked. It can't
-// see what functions read.
+// see what functions will read.
 func (sel *selection) checkAllVisible(ctx context.Context, in session) (noPolicy bool, _ error) {
 	if _, err := in.Exec(ctx, "SAVEPOINT policies; "+refusePolicies); err != nil {
 		return false, err
@@ -105,7 +105,12 @@ func (sel *selection) checkAllVisible(ctx context.Context, in session) (noPolicy
 	if _, err := in.Exec(ctx, "ROLLBACK TO policies; RELEASE policies"); err != nil || probe == nil {
 		return true, err
 	}
-	// A view may read with its owner's policies. A partition has those of the table that the statement names.
+	return false, checkLockedVisible(ctx, in)
+}
+
+// checkLockedVisible fails if row-level security may hide rows of a table that the transaction has used. A view may
+// read with its owner's policies. A partition has those of the table that the statement names.
+func checkLockedVisible(ctx context.Context, in session) error {
 	tables, err := list[string](ctx, in, `
 		WITH locked AS (SELECT * FROM pg_class WHERE oid IN (`+ownLocks+`))
 		SELECT DISTINCT c.oid::regclass::text
@@ -115,7 +120,7 @@ func (sel *selection) checkAllVisible(ctx context.Context, in session) (noPolicy
 			AND (c.relforcerowsecurity OR NOT pg_has_role(reader.id, c.relowner, 'USAGE')) AND NOT `+allowsAll("c.oid", "reader.id", policySelect)+`
 		ORDER BY 1`)
 	if err != nil || len(tables) == 0 {
-		return false, err
+		return err
 	}
-	return false, refuse("row-level security may hide rows of %.500s: %s", strings.Join(tables, ", "), visibleAdvice)
+	return refuse("row-level security may hide rows of %.500s: %s", strings.Join(tables, ", "), visibleAdvice)
 }

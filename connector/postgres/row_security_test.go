@@ -85,7 +85,8 @@ func TestHiddenRowsFailTheJob(t *testing.T) {
 		}
 	}
 	d.exec("CREATE FUNCTION indirect() RETURNS SETOF plain LANGUAGE plpgsql AS 'BEGIN RETURN QUERY TABLE partly; END'")
-	for _, from := range []Relation{Table("partly"), Query("SELECT * FROM indirect()")} {
+	besideOpened := Query("SELECT * FROM indirect() UNION ALL TABLE opened")
+	for _, from := range []Relation{Table("partly"), Query("SELECT * FROM indirect()"), besideOpened} {
 		_, err := collect[item](t, url, from)
 		refused(t, err, "postgres.VisibleRows()")
 		got, err := collect[item](t, url, from, VisibleRows())

@@ -233,6 +233,29 @@ func TestNoSilentLoss(t *testing.T) {
 	unwritable(d, "timestamp", time.Unix(1<<50, 0), "out of range")
 }
 
+func TestCompositeFieldsAreNotRounded(t *testing.T) {
+	t.Parallel()
+	d := newDatabase(t, "CREATE DOMAIN price AS numeric(6, 2)", "CREATE TYPE stay AS (since timestamp(0), day date)",
+		"CREATE TYPE entry AS (gone int, note text, cost price, code varchar(2), stays stay[], costs price[])",
+		"ALTER TYPE entry DROP ATTRIBUTE gone", "CREATE TYPE wait AS (days interval day, short interval(1))")
+	for typ, text := range map[string]string{
+		"entry": `("a"",1.005",1.50,ab,"{""(\\""2026-01-01 12:00:00\\"",2026-01-01)"",NULL}","{{1.50},{NULL}}")`,
+		"wait":  `("1 year 2 mons -3 days",01:02:03.5)`,
+		"stay":  "(,)",
+	} {
+		same(d, typ, "'"+text+"'", text)
+	}
+	must(t, store(t, []cell[string]{{` (a "b,1.005" \,, 1.5 ,,,"{1, 2.5}") `}}, d.url, d.table("entry")))
+	unwritable(d, "entry", `("a,b",1.005,,,)`, "field 2: the value 1.005 has more than 2 decimal places")
+	unwritable(d, "entry[]", []string{"(,,ab ,,)"}, "too long")
+	unwritable(d, "entry", `(,,,"{""(2026-01-01T12:00:00.5,)""}",)`, "field 4: field 1: the value")
+	unwritable(d, "entry", `(,,,,"{{1},{1.005}}")`, "more than 2 decimal places")
+	unwritable(d, "stay", "(,2026-01-01 00:30)", "has a time of day")
+	unwritable(d, "wait", "(1 day 03:00:00,)", "more precise than the field")
+	unwritable(d, "wait", "(,00:00:01.25)", "round its seconds")
+	unwritable(d, "wait", "(,1250 ms)", "write it like")
+}
+
 func TestNullsSurviveDistinct(t *testing.T) {
 	t.Parallel()
 	type record struct {
