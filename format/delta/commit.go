@@ -79,7 +79,9 @@ func readJSON[T any](ctx context.Context, store table.Store, f logFile, visit fu
 	lines.Buffer(make([]byte, min(f.size+1, 1<<20)), maxLineBytes)
 	for n := 1; lines.Scan() && lines.Err() == nil; n++ { // a failed read leaves half a line, which is no damage
 		line := bytes.TrimSpace(lines.Bytes())
-		if empty = empty && len(line) == 0; len(line) == 0 || !mentions(line, words) {
+		empty = empty && len(line) == 0
+		inLine := func(word string) bool { return bytes.Contains(line, []byte(word)) }
+		if len(line) == 0 || len(words) > 0 && !slices.ContainsFunc(words, inLine) {
 			continue
 		}
 		var a T
@@ -117,15 +119,6 @@ func readCommit(ctx context.Context, store table.Store, f logFile, visit func(*a
 	return err
 }
 
-func mentions(line []byte, words []string) bool {
-	for _, word := range words {
-		if bytes.Contains(line, []byte(word)) {
-			return true
-		}
-	}
-	return len(words) == 0
-}
-
 // explain adds the file's name to an error, which may be nil.
 func (f logFile) explain(err error) error {
 	if err == nil {
@@ -141,14 +134,7 @@ func infoOf(ctx context.Context, store table.Store, f logFile) (info commitInfo,
 		}
 		return nil
 	}, "commitInfo")
-	return info, ignoreFound(err)
-}
-
-func ignoreFound(err error) error {
-	if errors.Is(err, errFound) {
-		return nil
-	}
-	return err
+	return info, table.Ignore(err, errFound)
 }
 
 func commitTime(ctx context.Context, store table.Store, f logFile) (time.Time, error) {

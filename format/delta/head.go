@@ -93,7 +93,7 @@ func (h head) newest(ctx context.Context, kind string, wanted func(*marker) bool
 	if err == nil {
 		err = readCheckpoint(ctx, s.store, s.checkpoint, nil, visit)
 	}
-	return found, ignoreFound(err)
+	return found, table.Ignore(err, errFound)
 }
 
 // appID names the txn action whose version is a tablesink.State.File. Every writer's checkpoints keep such actions, and unlike a change of
@@ -107,7 +107,7 @@ func (h head) State(ctx context.Context, key string) (tablesink.State, error) {
 
 func (h head) HasFiles(ctx context.Context) (bool, error) {
 	err := h.segment.replay(ctx, nil, func(*fileAction) error { return errFound })
-	return errors.Is(err, errFound), ignoreFound(err)
+	return errors.Is(err, errFound), table.Ignore(err, errFound)
 }
 
 func (head) NextSequence() int64 { return 0 }

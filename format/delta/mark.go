@@ -20,7 +20,7 @@ func (s *snapshot) mark(ctx context.Context) (string, error) { return s.markOf(c
 func (s *snapshot) markOf(ctx context.Context, version int64) (string, error) {
 	f, err := newWalker(s).commit(ctx, version)
 	if err != nil {
-		return "", ignoreUntraceable(err)
+		return "", table.Ignore(err, errUntraceable)
 	}
 	hash, actions := sha256.New(), 0
 	err = readJSON(ctx, s.log.store, f, func(a *action) error {
@@ -31,7 +31,7 @@ func (s *snapshot) markOf(ctx context.Context, version int64) (string, error) {
 		}
 		return nil
 	})
-	return fmt.Sprintf("%d:%.8x", version, hash.Sum(nil)), ignoreFound(err)
+	return fmt.Sprintf("%d:%.8x", version, hash.Sum(nil)), table.Ignore(err, errFound)
 }
 
 // checkMark fails if the version at a position is no longer the commit that was read. It ignores the mark of another

@@ -62,20 +62,14 @@ type removeRecord struct {
 type draft struct {
 	version int64
 	text    bytes.Buffer
-	err     error
 }
 
 func (d *draft) add(r record) {
-	if d.err == nil {
-		d.err = json.NewEncoder(&d.text).Encode(r)
-	}
+	json.NewEncoder(&d.text).Encode(r) //nolint:errcheck // a record has only strings, integers and booleans
 }
 
 // put returns false if the version exists.
 func (d *draft) put(ctx context.Context, store table.Store) (bool, error) {
-	if d.err != nil {
-		return false, table.Errorf("encode the commit: %w", d.err)
-	}
 	log, err := store.Folder(ctx, store.Root+logDir)
 	if err == nil && d.version == 0 {
 		err = log.Make(ctx)

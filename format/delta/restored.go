@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"fletch/format/internal/table"
 	"fletch/format/internal/tablesink"
 )
 
@@ -46,7 +47,7 @@ func (h head) Restored(ctx context.Context, key string) (r tablesink.Restored, _
 	if r, err = l.compare(ctx, base, h.version); errors.Is(err, errUntraceable) {
 		r.Undone = append(r.Undone, tablesink.UnknownSink)
 	}
-	return r, ignoreUntraceable(err)
+	return r, table.Ignore(err, errUntraceable)
 }
 
 // lastRecorded returns the newest version whose stored value accounts for all restores before it, or else the newest
@@ -55,7 +56,7 @@ func (l *lineage) lastRecorded(ctx context.Context, head int64) (version int64, 
 	for version = head; version > noVersion; version-- {
 		e, err := l.event(ctx, version)
 		if err != nil || e.stores && (e.sink != tablesink.UnknownSink || e.restores) {
-			return version, branched, ignoreUntraceable(err)
+			return version, branched, table.Ignore(err, errUntraceable)
 		}
 		branched = branched || e.restores || e.recreates || e.refills
 	}

@@ -42,10 +42,7 @@ func (s *scanner) run(ctx context.Context, probing bool) error {
 }
 
 func (s *scanner) scanAll(ctx context.Context) error {
-	stats, err := s.schema.statsType(s.scan.Tested)
-	if err != nil {
-		return err
-	}
+	stats := s.schema.statsType(s.scan.Tested)
 	return s.segment.replay(ctx, stats, func(a *fileAction) error { return s.offer(a, s.scan.Add) })
 }
 

@@ -11,7 +11,6 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
 	"fletch/format/internal/exact"
 	"fletch/format/internal/table"
 )
@@ -105,22 +104,18 @@ func decimalBound(text string, scale int32, direction int) table.Value {
 }
 
 // statsType returns the type that reads the statistics of some fields from a checkpoint that has them as columns.
-func (s *schema) statsType(tested []*table.Field) (arrow.DataType, error) {
-	times, err := batch.CodecOf[struct{ At time.Time }]()
-	if err != nil {
-		return nil, err
-	}
+func (s *schema) statsType(tested []*table.Field) arrow.DataType {
 	count := arrow.PrimitiveTypes.Int64
 	values := mirror(s.Fields, tested, func(f *table.Field) arrow.DataType {
 		return map[table.Kind]arrow.DataType{
 			table.Int8: count, table.Int16: count, table.Int32: count, table.Int64: count, table.Bool: arrow.FixedWidthTypes.Boolean,
 			table.Float32: arrow.PrimitiveTypes.Float32, table.Float64: arrow.PrimitiveTypes.Float64, table.String: arrow.BinaryTypes.String,
-			table.Date: arrow.FixedWidthTypes.Date32, table.Timestamp: times.Schema().Field(0).Type,
+			table.Date: arrow.FixedWidthTypes.Date32, table.Timestamp: table.TimeType(),
 			table.Decimal: &arrow.Decimal128Type{Precision: exact.Digits, Scale: f.Scale},
 		}[f.Kind]
 	})
 	counts := mirror(s.Fields, tested, func(*table.Field) arrow.DataType { return count })
-	return structOf(nullable("numRecords", count), nullable("minValues", values), nullable("maxValues", values), nullable("nullCount", counts)), nil
+	return structOf(nullable("numRecords", count), nullable("minValues", values), nullable("maxValues", values), nullable("nullCount", counts))
 }
 
 // mirror returns a struct that has the tested fields under their physical names, nested as in the table.

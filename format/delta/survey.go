@@ -46,7 +46,7 @@ func (s *survey) read(ctx context.Context, maxFiles int) error {
 		return err
 	}
 	seen := 0
-	return ignoreFound(s.of.segment.replay(ctx, nil, func(a *fileAction) error {
+	err := s.of.segment.replay(ctx, nil, func(a *fileAction) error {
 		if seen++; seen > maxFiles {
 			return errFound
 		}
@@ -55,14 +55,15 @@ func (s *survey) read(ctx context.Context, maxFiles int) error {
 		}
 		s.noteSpelling(a)
 		return nil
-	}))
+	})
+	return table.Ignore(err, errFound)
 }
 
 func (s *survey) findSpark(ctx context.Context) error {
 	l := s.of.log
 	commits := slices.Clone(l.commits[max(len(l.commits)-surveyedCommits, 0):])
 	slices.Reverse(commits)
-	return ignoreFound(eachCommit(ctx, l.store, commits, func(f logFile) error {
+	err := eachCommit(ctx, l.store, commits, func(f logFile) error {
 		const engine = "Apache-Spark/%d.%s Delta-Lake/%d.%d"
 		var spark, major, minor int
 		info, err := infoOf(ctx, l.store, f)
@@ -71,7 +72,8 @@ func (s *survey) findSpark(ctx context.Context) error {
 			return errFound
 		}
 		return err
-	}))
+	})
+	return table.Ignore(err, errFound)
 }
 
 func (s *survey) noteSpelling(a *fileAction) {

@@ -84,10 +84,3 @@ func (w *walker) rows(ctx context.Context, version int64) (sum int64, _ error) {
 	})
 	return sum, err
 }
-
-func ignoreUntraceable(err error) error {
-	if errors.Is(err, errUntraceable) {
-		return nil
-	}
-	return err
-}

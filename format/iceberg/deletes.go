@@ -50,7 +50,7 @@ func (x *deleteIndex) add(f *contentFile) error {
 	file := table.DeleteFile{Location: strings.Clone(f.Location), Size: f.Size, Sequence: f.sequence}
 	switch x.files++; {
 	case x.files > maxDeleteFiles:
-		return refusal{table.Errorf("the job would read more than %d delete files: select fewer with Where, or compact the table", maxDeleteFiles)}
+		return table.Errorf("the job would read more than %d delete files: select fewer with Where, or compact the table", maxDeleteFiles)
 	case f.Content == equalityDeletes && len(f.EqualityIDs) == 0:
 		return errors.New("a file of equality deletes has no equality_ids")
 	case f.Content == equalityDeletes && f.partition.unpartitioned():
@@ -110,10 +110,10 @@ func (x *deleteIndex) keys(ids []int32) ([]*table.Field, error) {
 	for _, id := range ids {
 		path, err := x.schema.path(id)
 		if err != nil {
-			return nil, refusal{err}
+			return nil, err
 		}
 		if path == nil || path[len(path)-1].Kind >= table.Struct {
-			return nil, refusal{table.Errorf("equality deletes compare field %d, which no schema has as a primitive column: compact the table", id)}
+			return nil, table.Errorf("equality deletes compare field %d, which no schema has as a primitive column: compact the table", id)
 		}
 		parent := &root
 		for _, f := range path {

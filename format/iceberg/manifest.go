@@ -86,21 +86,17 @@ func (f *contentFile) isVector() bool {
 func (f *contentFile) checkReadable() error {
 	switch {
 	case len(f.Key) > 0:
-		return refusal{encrypted(f.Location)}
+		return encrypted(f.Location)
 	case !strings.EqualFold(f.Format, "parquet") && !f.isVector():
-		return refusal{table.Errorf("%.300s has the format %.20s, and Fletch reads only Parquet: set the table's write.format.default to parquet, "+
-			"and rewrite its files", f.Location, strings.ToUpper(f.Format))}
+		return table.Errorf("%.300s has the format %.20s, and Fletch reads only Parquet: set the table's write.format.default to parquet, "+
+			"and rewrite its files", f.Location, strings.ToUpper(f.Format))
 	}
 	return nil
 }
 
 // parseManifest calls visit for the live files of a manifest whose partitions may match. The file is valid only during the call.
 func (s *scan) parseManifest(ctx context.Context, m *manifest, data []byte, visit func(*contentFile) error) error {
-	c, err := parseContainer(data, &s.entrySchemas)
-	if err != nil {
-		return err
-	}
-	p, err := s.partitionOf(m, c)
+	c, p, err := openManifest(s, m, data, &s.entrySchemas)
 	if err != nil {
 		return err
 	}
@@ -120,19 +116,25 @@ func (s *scan) parseManifest(ctx context.Context, m *manifest, data []byte, visi
 	return cmp.Or(err, m.checkComplete(entries, int64(len(data))))
 }
 
-func (s *scan) partitionOf(m *manifest, c *container) (partition, error) {
+// openManifest reads the header of a manifest whose entries are decoded into a T.
+func openManifest[T any](s *scan, m *manifest, data []byte, schemas *avroSchemas[T]) (*container, partition, error) {
+	c, err := parseContainer(data, schemas)
+	if err != nil {
+		return nil, partition{}, err
+	}
 	id := m.SpecID
 	if id == nil {
 		n, err := strconv.ParseInt(cmp.Or(string(c.Meta["partition-spec-id"]), "0"), 10, 32)
 		if id = new(int32(n)); err != nil {
-			return partition{}, errors.New("its partition-spec-id is not a number")
+			return nil, partition{}, errors.New("its partition-spec-id is not a number")
 		}
 	}
 	spec, err := s.spec(*id)
 	if err != nil {
-		return partition{}, err
+		return nil, partition{}, err
 	}
-	return newPartition(spec, c.schema.tuple)
+	p, err := newPartition(spec, c.schema.tuple)
+	return c, p, err
 }
 
 // admit checks an entry, sets its file's sequence number, and reports whether the scan wants it.

@@ -89,7 +89,7 @@ func (s *scan) parseList(ctx context.Context, data []byte) (list []*manifest, _ 
 	err = c.each(ctx, maxListContentBytes, &m, func() error {
 		switch {
 		case len(m.Key) > 0:
-			return refusal{encrypted(m.Location)}
+			return encrypted(m.Location)
 		case m.Content != ofData && m.Content != ofDeletes:
 			return fmt.Errorf("a manifest has the unknown content %d", m.Content)
 		case m.SpecID == nil:

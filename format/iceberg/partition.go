@@ -51,7 +51,7 @@ func (s *scan) parseSpec(p part) (*spec, error) {
 		Name, Transform string
 	}]
 	if err := parsePart(p.Fields, &declared); err != nil || len(declared) > maxAvroTypes {
-		return nil, refusal{damaged(fmt.Sprint("partition spec ", p.SpecID), cmp.Or(err, errors.New("it has too many fields")))}
+		return nil, damaged(fmt.Sprint("partition spec ", p.SpecID), cmp.Or(err, errors.New("it has too many fields")))
 	}
 	out := &spec{id: p.SpecID, text: p.Fields}
 	for i, d := range declared {
@@ -61,7 +61,7 @@ func (s *scan) parseSpec(p part) (*spec, error) {
 		source := new(table.Field)
 		if len(d.Sources) == 1 {
 			if path, err := s.schema.path(d.Sources[0]); err != nil {
-				return nil, refusal{err}
+				return nil, err
 			} else if path != nil {
 				source = path[len(path)-1]
 			}

@@ -162,11 +162,7 @@ func (s *successor) readEntries(ctx context.Context, m *manifest) (of *spec, ent
 }
 
 func (s *successor) parseEntries(ctx context.Context, m *manifest, data []byte) (_ *spec, entries []*storedEntry, _ error) {
-	c, err := parseContainer(data, &s.storedSchemas)
-	if err != nil {
-		return nil, nil, err
-	}
-	p, err := s.partitionOf(m, c)
+	c, p, err := openManifest(s.scan, m, data, &s.storedSchemas)
 	if err != nil {
 		return nil, nil, err
 	}

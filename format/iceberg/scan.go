@@ -2,7 +2,6 @@ package iceberg
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 	"sync"
@@ -10,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sync/semaphore"
 
+	"fletch/fault"
 	"fletch/format/internal/table"
 )
 
@@ -109,10 +109,8 @@ func unpruned(list []*manifest) []*manifest {
 	return copies
 }
 
-// refusal is an error that arises while a file is parsed, but does not mean that this file is damaged.
-type refusal struct{ error }
-
 // readAvro reads a file and parses it, within the limits of the scan. size and limit are those of table.Store.ReadAll.
+// An error of parse means that the file is damaged, unless it is from table.Errorf and so has its own advice.
 func (s *scan) readAvro(ctx context.Context, location string, size, limit int64, parse func([]byte) error) error {
 	weight := min(size, bufferBytes)
 	if size <= 0 {
@@ -133,8 +131,8 @@ func (s *scan) readAvro(ctx context.Context, location string, size, limit int64,
 	if err = parse(data); err == nil || ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	if r, ok := errors.AsType[refusal](err); ok {
-		return r.error
+	if fault.ClassOf(err) == fault.Permanent {
+		return err
 	}
 	return damaged(location, err)
 }
@@ -173,8 +171,5 @@ func (s *scan) addData(f *contentFile) error {
 	}
 	file := table.File{Location: strings.Clone(f.Location), Size: f.Size, Rows: f.Rows, Constants: constants, Sequence: f.sequence}
 	s.deletes.attach(&file, f.partition)
-	if err := s.Add(file); err != nil {
-		return refusal{err}
-	}
-	return nil
+	return s.Add(file)
 }

@@ -9,6 +9,7 @@
 package table
 
 import (
+	"errors"
 	"fmt"
 
 	"fletch/fault"
@@ -17,4 +18,12 @@ import (
 // Errorf returns an error that another try would not fix, such as one about damaged metadata or an unknown feature.
 func Errorf(format string, args ...any) error {
 	return fault.WithClass(fault.Permanent, fmt.Errorf(format, args...))
+}
+
+// Ignore returns nil in place of a harmless error.
+func Ignore(err, harmless error) error {
+	if errors.Is(err, harmless) {
+		return nil
+	}
+	return err
 }

@@ -25,9 +25,9 @@ func gapAdvice(lost string) string {
 // maxNamed is how many skipped commits or files a warning names.
 const maxNamed = 10
 
-// Changed is called for each commit after Since that has changed or deleted rows, such as "version 7 (MERGE)", from the oldest on. If it returns
+// changed is called for each commit after Since that has changed or deleted rows, such as "version 7 (MERGE)", from the oldest on. If it returns
 // nil, the format skips all of that commit.
-func (s *Scan) Changed(commit string) error {
+func (s *Scan) changed(commit string) error {
 	if !s.options.SkipChanges && !s.adopt {
 		return Errorf("%.100s has changed or deleted rows since the last run, which has read up to %s: "+
 			rebuildAdvice+"; or skip such commits and read only the appends, once with --adopt, "+
@@ -35,8 +35,6 @@ func (s *Scan) Changed(commit string) error {
 			"and doubles those that are appended again, as after a restore",
 			commit, s.Since)
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	s.skipped = append(s.skipped, fmt.Sprintf("%.100s", commit))
 	return nil
 }

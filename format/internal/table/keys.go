@@ -50,14 +50,16 @@ func keyType(f *Field) (arrow.DataType, error) {
 	case String, Binary, Fixed, UUID:
 		return arrow.BinaryTypes.Binary, nil
 	case Date, Timestamp, TimestampNanos:
-		codec, err := batch.CodecOf[struct{ At time.Time }]()
-		if err != nil {
-			return nil, err
-		}
-		return codec.Schema().Field(0).Type, nil
+		return TimeType(), nil
 	default:
 		return nil, Errorf("equality deletes compare column %q, whose type %s Fletch can't compare: compact the table", f.Name, f.Type)
 	}
+}
+
+// TimeType returns the type of a column that is read as a time.Time.
+func TimeType() arrow.DataType {
+	codec, _ := batch.CodecOf[struct{ At time.Time }]() //nolint:errcheck // the type is supported
+	return codec.Schema().Field(0).Type
 }
 
 // appendKey appends the key of a row to dst. Keys are equal if and only if all their columns are, and a null equals a null.

@@ -11,7 +11,7 @@ import (
 
 // Commit is what one version of a table has done to its data files.
 type Commit struct {
-	Name   string // as for Scan.Changed, or a RedoName
+	Name   string // as for Scan.changed, or a RedoName
 	Effect Effect
 	// Later says that it follows the snapshot: see Snapshot.Revised.
 	Later bool
@@ -113,11 +113,11 @@ func (s *Scan) leaveOut(c Commit) error {
 	switch {
 	case c.Later && !touches:
 	case s.options.SkipChanges:
-		return s.Changed(c.Name)
+		return s.changed(c.Name)
 	case s.Revised && (touches || c.Effect == Changes):
 		return Errorf("%.300s may have changed or deleted rows that the run has read", c.Name)
 	case c.Effect == Changes:
-		return s.Changed(c.Name)
+		return s.changed(c.Name)
 	default:
 		t.revisions = append(t.revisions, c.Name)
 	}

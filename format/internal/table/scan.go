@@ -4,13 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"slices"
 	"sync"
 
 	"fletch/format/internal/tablescan"
 	"fletch/internal/sys/vfs"
-	"fletch/storage/content"
 )
 
 // Bounds is what metadata says about the values of a field. Min and Max are of the type Value.
@@ -41,12 +39,12 @@ type Scan struct {
 	columns []*Field // by their numbers in binding
 	used    []*Field // those of the schema that are read, in whole or in part
 	trail   trail
+	skipped []string // commits
 
 	mu         sync.Mutex
 	binding    tablescan.Binding
 	files      []File
-	skipped    []string // commits
-	mismatch   string   // only one is shown
+	mismatch   string // only one is shown
 	assumption string
 	gap        string // what --adopt has skipped
 }
@@ -101,7 +99,7 @@ func (s *Scan) run(ctx context.Context, snapshot *Snapshot) ([]File, error) {
 		return nil, err
 	}
 	for i := range s.files {
-		if err := cmp.Or(s.checkSize(snapshot.Store, &s.files[i]), ctx.Err()); err != nil {
+		if err := cmp.Or(s.checkSize(ctx, snapshot.Store, &s.files[i]), ctx.Err()); err != nil {
 			return nil, err
 		}
 	}
@@ -110,7 +108,7 @@ func (s *Scan) run(ctx context.Context, snapshot *Snapshot) ([]File, error) {
 
 // checkSize finds a file on a disk that was rewritten behind the table's back. In a store that would cost a request for
 // each file, so a task finds it.
-func (s *Scan) checkSize(store Store, f *File) error {
+func (s *Scan) checkSize(ctx context.Context, store Store, f *File) error {
 	name, _, err := store.resolve(f.Location)
 	if err != nil || schemeOf(name) != "" {
 		return err
@@ -119,9 +117,11 @@ func (s *Scan) checkSize(store Store, f *File) error {
 	if err != nil || info.Size() == f.Size {
 		return nil //nolint:nilerr // a task reports a missing file
 	}
-	if err := pointerError(name); err != nil {
-		return Errorf("%w", err)
+	file, err := openLocal(ctx, name) // it explains a pointer of Git LFS
+	if err != nil {
+		return err
 	}
+	defer file.Close()
 	problem := fmt.Sprintf("%s has %d bytes, but %d were committed", name, info.Size(), f.Size)
 	byPosition := func(d *Deletes) bool { return d.Keys == nil }
 	if f.Vector != nil || len(f.Positions) > 0 || slices.ContainsFunc(f.Shared, byPosition) {
@@ -129,17 +129,6 @@ func (s *Scan) checkSize(store Store, f *File) error {
 	}
 	f.Size = info.Size()
 	return s.Mismatch(problem)
-}
-
-// pointerError returns an error only if a file is a pointer, such as that of Git LFS.
-func pointerError(name string) error {
-	file, err := vfs.Open(name)
-	if err != nil {
-		return nil
-	}
-	defer file.Close()
-	text, _ := io.ReadAll(io.NewSectionReader(file, 0, content.MaxPointerBytes+1)) //nolint:errcheck // then it is none
-	return content.PointerError(name, text)
 }
 
 // Mismatch is called for a file that contradicts the metadata. If it returns nil, the file is read as it is.

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"encoding/json"
+	"fmt"
 	"math"
 	"math/big"
 	"slices"
@@ -43,7 +44,7 @@ func Unscaled(v *big.Int) Value {
 func (f *Field) Parse(text string) (Value, error) {
 	v, ok := f.parse(text)
 	if !ok || v == nil || !f.Fits(v) {
-		return nil, Errorf("%.100q is no value of column %q, which has the type %s", text, f.Name, f.Type)
+		return nil, fmt.Errorf("%.100q is no value of column %q, which has the type %s", text, f.Name, f.Type)
 	}
 	return v, nil
 }

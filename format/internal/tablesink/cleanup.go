@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/fault"
+	"fletch/format/internal/table"
 	"fletch/internal/commit/dirstore"
 )
 
@@ -124,7 +125,7 @@ func unlessForbidden(err error) error {
 		slog.Warn("unneeded files are left to the table's maintenance", "error", err)
 		return nil
 	}
-	return ignore(err, errors.ErrUnsupported)
+	return table.Ignore(err, errors.ErrUnsupported)
 }
 
 func (st *staging) abandonUploads(ctx context.Context) error {

@@ -95,7 +95,7 @@ func (s *sink) outcomes(ctx context.Context, st *staging) (_ Head, outcomes []Ou
 	outcomes = make([]Outcome, len(st.Tries))
 	head, err := s.format.Open(ctx)
 	if err != nil || !sameTable(st.Since, head.Version()) {
-		return nil, outcomes, ignore(err, ErrNoTable)
+		return nil, outcomes, table.Ignore(err, ErrNoTable)
 	}
 	for i := 0; i < len(outcomes) && err == nil; i++ {
 		outcomes[i], err = head.Outcome(ctx, st.Tries[i])
@@ -212,5 +212,5 @@ func (c *committer) withdraw(ctx context.Context, st *staging, t Try) error {
 		return err
 	}
 	_, err := c.update(ctx, c.id, func(st *staging) { st.Tries = slices.DeleteFunc(st.Tries, func(other Try) bool { return other == t }) })
-	return ignore(err, errNotStaged)
+	return table.Ignore(err, errNotStaged)
 }

@@ -9,7 +9,6 @@ package tablesink
 import (
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 
 	"fletch/format/internal/cast"
@@ -171,13 +170,6 @@ func (c *Commit) Overtaken(version string) error {
 	err := Conflict("rows that the job replaces have changed while it ran, in %s", version)
 	if !c.Blind {
 		return fmt.Errorf("%w (if that fails in the same way, add --recompute, so that it reads these changes)", err)
-	}
-	return err
-}
-
-func ignore(err, harmless error) error {
-	if errors.Is(err, harmless) {
-		return nil
 	}
 	return err
 }

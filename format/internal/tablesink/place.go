@@ -118,7 +118,7 @@ func (s *sink) loadFile(ctx context.Context, key string) ([]byte, error) {
 	p, err := s.place(ctx)
 	switch {
 	case err != nil:
-		return nil, ignore(err, ErrNoTable)
+		return nil, table.Ignore(err, ErrNoTable)
 	case isPage(key):
 		return p.readPage(ctx, fileName(key))
 	}
@@ -132,7 +132,7 @@ func (s *sink) swapPage(ctx context.Context, ch change) error {
 	case len(ch.next) == 0 && err == nil:
 		return p.deleteCopies(ctx, fileName(ch.key))
 	case len(ch.next) == 0:
-		return ignore(err, ErrNoTable)
+		return table.Ignore(err, ErrNoTable)
 	case errors.Is(err, ErrNoTable):
 		p, err = s.createdPlace(ctx)
 	}

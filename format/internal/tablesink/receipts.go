@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"fletch/format/internal/table"
 	"fletch/storage"
 )
 
@@ -73,7 +74,7 @@ func (st *staging) statEach(ctx context.Context, files []File) (map[string]int64
 		requests.Go(func() error {
 			file, err := dir.Open(ctx, f.Name)
 			if err != nil {
-				return ignore(err, storage.ErrGone)
+				return table.Ignore(err, storage.ErrGone)
 			}
 			mu.Lock()
 			sizes[f.Name] = file.Size()

@@ -50,7 +50,7 @@ func (s *sink) checkRemoval(ctx context.Context, id string, _ []string) error {
 func (s *sink) hasLanded(ctx context.Context, id string) (bool, error) {
 	st, err := s.load(ctx, id)
 	if err != nil {
-		return false, ignore(err, errNotStaged)
+		return false, table.Ignore(err, errNotStaged)
 	}
 	_, outcomes, err := s.outcomes(ctx, st)
 	return st.Accepted != 0 || slices.Contains(outcomes, Landed), err

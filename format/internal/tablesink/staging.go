@@ -93,7 +93,7 @@ func (s *sink) read(ctx context.Context, id string) (_ *staging, err error) {
 // load returns a record, or errNotStaged.
 func (s *sink) load(ctx context.Context, id string) (*staging, error) {
 	st, err := s.read(ctx, id)
-	if err = ignore(err, ErrNoTable); err != nil || len(st.stored) == 0 {
+	if err = table.Ignore(err, ErrNoTable); err != nil || len(st.stored) == 0 {
 		return nil, cmp.Or(err, errNotStaged)
 	}
 	if json.Unmarshal(st.stored, st) != nil || st.Format != stagingFormat || st.Definition == nil || len(st.Token) != tokenBytes {

@@ -48,7 +48,7 @@ func (s *sink) latestValue(ctx context.Context, key string) (Head, value, error)
 		head, err := s.format.Open(ctx)
 		s.found.Store(err == nil)
 		if err != nil {
-			return nil, value{}, ignore(err, ErrNoTable)
+			return nil, value{}, table.Ignore(err, ErrNoTable)
 		}
 		p, err := s.place(ctx)
 		if err != nil {

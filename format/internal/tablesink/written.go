@@ -3,7 +3,6 @@ package tablesink
 import (
 	"context"
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -109,10 +108,8 @@ func valueText(kind table.Kind, v table.Value) string {
 		return time.Unix(0, 0).UTC().AddDate(0, 0, int(bits)).Format(time.DateOnly)
 	case table.Int8 <= kind && kind <= table.Int64:
 		return fmt.Sprint(bits)
-	case kind == table.Float32:
-		return fmt.Sprint(float64(math.Float32frombits(uint32(bits))))
-	case kind == table.Float64:
-		return fmt.Sprint(math.Float64frombits(uint64(bits)))
+	case kind == table.Float32 || kind == table.Float64:
+		return fmt.Sprint(table.FloatOf(v))
 	}
 	return fmt.Sprintf("0x%x", v)
 }
