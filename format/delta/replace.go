@@ -14,13 +14,13 @@ import (
 )
 
 func (h head) Find(ctx context.Context, names tablesink.Names) (map[string]tablesink.LiveFile, error) {
-	found, times := map[string]tablesink.LiveFile{}, newSurvey(h.snapshot).times
+	found := map[string]tablesink.LiveFile{}
 	return found, h.segment.replay(ctx, nil, func(a *fileAction) error {
 		name := path.Base(a.Path)
 		if !names[name] {
 			return nil
 		}
-		constants, _ := times.constants(a)
+		constants, _ := h.constants(a)
 		var values []table.Value
 		for _, c := range constants {
 			values = append(values, c.Value)
@@ -41,7 +41,7 @@ func (s *successor) replaces(a *fileAction) (bool, error) {
 	case s.Mode == tablesink.Append:
 		return false, nil
 	}
-	constants, doubts := s.survey.times.constants(a)
+	constants, doubts := s.constants(a)
 	var values []table.Value
 	for _, c := range constants {
 		if values = append(values, c.Value); c.Value != nil && len(c.Value) == 0 {

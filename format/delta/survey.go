@@ -19,8 +19,7 @@ const (
 
 // survey is what a table shows of how its writers spell partition values.
 type survey struct {
-	of    *snapshot
-	times *partitionTimes
+	of *snapshot
 
 	// The versions in the last commit of Spark; zero if there is none.
 	spark int
@@ -30,10 +29,6 @@ type survey struct {
 	foreignZoned bool // a timestamp has a zone, and is not from Fletch
 	exponents    bool // a decimal has one
 	doubted      *doubt
-}
-
-func newSurvey(of *snapshot) *survey {
-	return &survey{of: of, times: newPartitionTimes(of, func(*table.Field) bool { return true })}
 }
 
 // read looks at the table, unless all writers agree on the types of its partitions.
@@ -50,7 +45,7 @@ func (s *survey) read(ctx context.Context, maxFiles int) error {
 		if seen++; seen > maxFiles {
 			return errFound
 		}
-		if _, doubts := s.times.constants(a); len(doubts) > 0 {
+		if _, doubts := s.of.constants(a); len(doubts) > 0 {
 			s.doubted = &doubts[0]
 		}
 		s.noteSpelling(a)
@@ -106,10 +101,12 @@ func (s *survey) spelling() spelling {
 
 // checkZone fails if the job has to name the zone of the table's local times.
 func (h head) checkZone(ctx context.Context, mode tablesink.Mode) error {
-	s, files, replaces := newSurvey(h.snapshot), surveyedFiles, mode == tablesink.ReplacePartitions
-	if h.zone != nil || len(s.times.columns) == 0 {
+	if h.zone != nil || !slices.ContainsFunc(h.schema.partitions, isInstant) {
 		return nil
 	}
+	s := survey{of: h.snapshot}
+	replaces := mode == tablesink.ReplacePartitions
+	files := surveyedFiles
 	if replaces {
 		files = math.MaxInt
 	}
