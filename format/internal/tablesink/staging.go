@@ -162,7 +162,7 @@ func (s *sink) begin(ctx context.Context, id string) error {
 	}
 	d, err := head.Define(s.mode)
 	if err == nil {
-		err = cmp.Or(table.CheckFields(d.Fields, 1), s.checkExisting(d))
+		err = cmp.Or(table.CheckFields(d.Fields, 1), s.checkExisting(d), head.Check(ctx, s.mode))
 	}
 	if err != nil {
 		return err
@@ -182,9 +182,6 @@ func (s *sink) createRecord(ctx context.Context, id string, head Head, d *Defini
 	return racing(ctx, func() error {
 		st, err := s.read(ctx, id)
 		if err != nil || len(st.stored) > 0 {
-			return err
-		}
-		if err := head.Check(ctx, s.mode); err != nil {
 			return err
 		}
 		data, err := st.store.Folder(ctx, d.DataDir)
