@@ -72,3 +72,36 @@ func (b *buffer[E]) take() *memory.Buffer {
 	b.values = nil
 	return out
 }
+
+// offsets has where values of varying length end, after a zero. That is left out until there is a value.
+type offsets struct{ buffer[int32] }
+
+// end adds a value that ends at an offset.
+func (o *offsets) end(at int) error {
+	if len(o.values) == 0 {
+		if err := o.add(0); err != nil {
+			return err
+		}
+	}
+	return o.add(int32(at))
+}
+
+// keep drops values, or adds empty ones. It returns where the last one ends. After an error in reading, there may be
+// data beyond that.
+func (o *offsets) keep(n int) (end int, err error) {
+	o.values = o.values[:min(n+1, len(o.values))]
+	if len(o.values) > 0 {
+		end = int(o.values[len(o.values)-1])
+	}
+	for err == nil && max(len(o.values)-1, 0) < n {
+		err = o.end(end)
+	}
+	return end, err
+}
+
+func (o *offsets) take() *memory.Buffer {
+	if len(o.values) == 0 {
+		o.values = make([]int32, 1)
+	}
+	return o.buffer.take()
+}

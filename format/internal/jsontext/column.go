@@ -29,7 +29,8 @@ func columnOf(f arrow.Field, reserve Reserve) column {
 		c = quotedValues{c}
 	}
 	if f.Nullable {
-		return &nulls{value: c, valid: flags{buffer[bool]{reserve: reserve}}, isText: isText(f), omittable: Marked(f, convert.Omittable)}
+		isText := arrow.IsBinaryLike(Unboxed(f).Type.ID())
+		return &nulls{value: c, valid: buffer[bool]{reserve: reserve}, isText: isText, omittable: Marked(f, convert.Omittable)}
 	}
 	return c
 }
@@ -38,7 +39,7 @@ func columnOf(f arrow.Field, reserve Reserve) column {
 func valuesOf(f arrow.Field, reserve Reserve) column {
 	switch t := f.Type.(type) {
 	case *arrow.BooleanType:
-		return &bools{flags{buffer[bool]{reserve: reserve}}}
+		return &bools{*newScalars(t, "bool", reserve, boolAt)}
 	case *arrow.Int8Type:
 		return newIntegers[int8](t, reserve)
 	case *arrow.Int16Type:
@@ -56,9 +57,9 @@ func valuesOf(f arrow.Field, reserve Reserve) column {
 	case *arrow.Uint64Type:
 		return newIntegers[uint64](t, reserve)
 	case *arrow.Float32Type:
-		return newScalars(t, "float32", reserve, float32At)
+		return newScalars(t, "float32", reserve, floatAt[float32])
 	case *arrow.Float64Type:
-		return newScalars(t, "float64", reserve, float64At)
+		return newScalars(t, "float64", reserve, floatAt[float64])
 	case *arrow.DurationType:
 		return newScalars(t, "duration: it must be a number of nanoseconds, or a string such as 1h15m30.5s", reserve, durationAt)
 	case *arrow.Date32Type:
@@ -67,11 +68,11 @@ func valuesOf(f arrow.Field, reserve Reserve) column {
 		return newScalars(t, decimal.Name(int(t.Scale)), reserve, decimalAt(int(t.Scale)))
 	case *arrow.StringType:
 		if Marked(f, convert.Raw) {
-			return &raws{texts{newVarlen(reserve)}}
+			return &raws{newVarlen(t, reserve)}
 		}
-		return &texts{newVarlen(reserve)}
+		return &texts{newVarlen(t, reserve)}
 	case *arrow.BinaryType:
-		return &blobs{newVarlen(reserve)}
+		return &blobs{newVarlen(t, reserve)}
 	case arrow.ListLikeType:
 		return newElements(t, reserve)
 	case *arrow.StructType:
@@ -81,17 +82,9 @@ func valuesOf(f arrow.Field, reserve Reserve) column {
 		if inner, ok := Boxed(f); ok {
 			return &box{typ: t, column: columnOf(inner, reserve)}
 		}
-		return newMembers(t, t.Fields(), reserve)
+		return newMembers(t, reserve)
 	}
 	panic(fmt.Sprintf("jsontext: column %s has type %s, which no record has", f.Name, f.Type))
-}
-
-// isText reports whether an empty string is a value of an Optional.
-func isText(f arrow.Field) bool {
-	if inner, ok := Boxed(f); ok {
-		return isText(inner)
-	}
-	return arrow.IsBinaryLike(f.Type.ID())
 }
 
 // newData makes Arrow data without nulls.

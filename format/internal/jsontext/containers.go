@@ -11,7 +11,7 @@ import (
 // nulls are values that may be absent.
 type nulls struct {
 	value  column
-	valid  flags
+	valid  buffer[bool]
 	isText bool // an empty string is a value
 	// omittable says that only a missing member is absent, and null is a value if its column has nulls.
 	omittable bool
@@ -40,7 +40,7 @@ func (c *nulls) resize(n int) error {
 
 func (c *nulls) take(n int) *array.Data {
 	data := c.value.take(n)
-	valid, set := c.valid.pack()
+	valid, set := pack(&c.valid)
 	if set == n {
 		return data
 	}
@@ -61,15 +61,15 @@ func (c *box) take(n int) *array.Data {
 // elements are arrays.
 type elements struct {
 	typ     arrow.ListLikeType
-	fixed   int           // the length of every array; zero: any length
-	offsets buffer[int32] // if the length is not fixed: empty, or one more than there are arrays
+	fixed   int     // the length of every array; zero: any length
+	offsets offsets // unless the length is fixed
 	element column
 	pairs   *members // the elements, if they are keys with values, which an object may hold too
 	count   int      // elements in all arrays
 }
 
 func newElements(t arrow.ListLikeType, reserve Reserve) *elements {
-	c := &elements{typ: t, offsets: buffer[int32]{reserve: reserve}, element: columnOf(t.ElemField(), reserve)}
+	c := &elements{typ: t, offsets: offsets{buffer[int32]{reserve: reserve}}, element: columnOf(t.ElemField(), reserve)}
 	if t, ok := t.(*arrow.FixedSizeListType); ok {
 		c.fixed = int(t.Len())
 	} else if m, ok := c.element.(*members); ok && len(m.fields) == 2 && m.fields[0].name == "key" && m.fields[1].name == "value" {
@@ -142,33 +142,16 @@ func (c *elements) end() error {
 	if c.fixed > 0 {
 		return nil
 	}
-	if len(c.offsets.values) == 0 {
-		if err := c.offsets.add(0); err != nil {
-			return err
-		}
-	}
-	return c.offsets.add(int32(c.count))
+	return c.offsets.end(c.count)
 }
 
-func (c *elements) resize(n int) error {
+func (c *elements) resize(n int) (err error) {
 	if c.fixed > 0 {
 		c.count = n * c.fixed
-		return c.element.resize(c.count)
-	}
-	old := max(len(c.offsets.values)-1, 0)
-	if n < old {
-		c.offsets.values = c.offsets.values[:n+1]
-		c.count = int(c.offsets.values[n])
-	}
-	if err := c.element.resize(c.count); err != nil { // after an error there may be elements of an array without end
+	} else if c.count, err = c.offsets.keep(n); err != nil {
 		return err
 	}
-	for ; old < n; old++ {
-		if err := c.end(); err != nil {
-			return err
-		}
-	}
-	return nil
+	return c.element.resize(c.count)
 }
 
 func (c *elements) take(n int) *array.Data {
@@ -176,9 +159,6 @@ func (c *elements) take(n int) *array.Data {
 	c.count = 0
 	buffers := []*memory.Buffer{nil}
 	if c.fixed == 0 {
-		if n == 0 {
-			c.offsets.values = make([]int32, 1)
-		}
 		buffers = append(buffers, c.offsets.take())
 	}
 	return array.NewData(c.typ, n, buffers, []arrow.ArrayData{element}, 0, 0)

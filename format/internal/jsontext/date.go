@@ -29,13 +29,6 @@ func (e *Dates) Append(dst []byte, row int) ([]byte, error) {
 	return dst, nil
 }
 
-type quotedDates struct{ Dates }
-
-func (e *quotedDates) Append(dst []byte, row int) ([]byte, error) {
-	dst, err := e.Dates.Append(append(dst, '"'), row)
-	return append(dst, '"'), err
-}
-
 // dates collects dates from strings.
 type dates struct{ buffer[int32] }
 

@@ -55,27 +55,27 @@ func compile(f arrow.Field) Encoder {
 	case *arrow.BooleanType:
 		return &boolean{}
 	case *arrow.Int8Type:
-		return &signed[int8]{}
+		return &integer[int8]{}
 	case *arrow.Int16Type:
-		return &signed[int16]{}
+		return &integer[int16]{}
 	case *arrow.Int32Type:
-		return &signed[int32]{}
+		return &integer[int32]{}
 	case *arrow.Int64Type, *arrow.DurationType:
-		return &signed[int64]{}
+		return &integer[int64]{}
 	case *arrow.Uint8Type:
-		return &unsigned[uint8]{}
+		return &integer[uint8]{}
 	case *arrow.Uint16Type:
-		return &unsigned[uint16]{}
+		return &integer[uint16]{}
 	case *arrow.Uint32Type:
-		return &unsigned[uint32]{}
+		return &integer[uint32]{}
 	case *arrow.Uint64Type:
-		return &unsigned[uint64]{}
+		return &integer[uint64]{}
 	case *arrow.Float32Type:
 		return &float[float32]{name: f.Name, bits: 32}
 	case *arrow.Float64Type:
 		return &float[float64]{name: f.Name, bits: 64}
 	case *arrow.Date32Type:
-		return &quotedDates{Dates{Name: f.Name}}
+		return inQuotes{&Dates{Name: f.Name}}
 	case *arrow.Decimal128Type:
 		return &decimals{places: int(t.Scale)}
 	case *arrow.StringType:
@@ -87,14 +87,14 @@ func compile(f arrow.Field) Encoder {
 		return &base64Bytes{}
 	case arrow.ListLikeType:
 		if IsObject(t) {
-			return newEntries(f)
+			return &list{element: newEntry(f), open: '{', end: '}'}
 		}
 		element := t.ElemField()
 		element.Name = f.Name
-		return &list{element: Compile(element)}
+		return &list{element: Compile(element), open: '[', end: ']'}
 	case *arrow.StructType:
 		if IsTime(t) {
-			return &timestamp{Times{Name: f.Name}}
+			return inQuotes{&Times{Name: f.Name}}
 		}
 		if inner, ok := Boxed(f); ok {
 			return &boxed{Compile(inner)}
@@ -111,18 +111,19 @@ func (e *boolean) Append(dst []byte, row int) ([]byte, error) {
 	return strconv.AppendBool(dst, e.column.Value(row)), nil
 }
 
-type signed[T int8 | int16 | int32 | int64] struct{ values []T }
-
-func (e *signed[T]) Reset(c arrow.Array) { e.values = arrow.GetValues[T](c.Data(), 1) }
-func (e *signed[T]) Append(dst []byte, row int) ([]byte, error) {
-	return strconv.AppendInt(dst, int64(e.values[row]), 10), nil
+type anyInteger interface {
+	int8 | int16 | int32 | int64 | uint8 | uint16 | uint32 | uint64
 }
 
-type unsigned[T uint8 | uint16 | uint32 | uint64] struct{ values []T }
+type integer[T anyInteger] struct{ values []T }
 
-func (e *unsigned[T]) Reset(c arrow.Array) { e.values = arrow.GetValues[T](c.Data(), 1) }
-func (e *unsigned[T]) Append(dst []byte, row int) ([]byte, error) {
-	return strconv.AppendUint(dst, uint64(e.values[row]), 10), nil
+func (e *integer[T]) Reset(c arrow.Array) { e.values = arrow.GetValues[T](c.Data(), 1) }
+func (e *integer[T]) Append(dst []byte, row int) ([]byte, error) {
+	v := e.values[row]
+	if v < 0 {
+		return strconv.AppendInt(dst, int64(v), 10), nil
+	}
+	return strconv.AppendUint(dst, uint64(v), 10), nil
 }
 
 type float[T float32 | float64] struct {
@@ -186,10 +187,11 @@ func (e *base64Bytes) Append(dst []byte, row int) ([]byte, error) {
 	return append(dst, '"'), nil
 }
 
-type timestamp struct{ Times }
+// inQuotes writes text that needs no escapes as a string.
+type inQuotes struct{ Encoder }
 
-func (e *timestamp) Append(dst []byte, row int) ([]byte, error) {
-	dst, err := e.Times.Append(append(dst, '"'), row)
+func (e inQuotes) Append(dst []byte, row int) ([]byte, error) {
+	dst, err := e.Encoder.Append(append(dst, '"'), row)
 	return append(dst, '"'), err
 }
 

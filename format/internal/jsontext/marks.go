@@ -40,42 +40,31 @@ func (e *quotedText) Append(dst []byte, row int) (_ []byte, err error) {
 	return AppendString(dst, string(e.scratch)), err
 }
 
-// entries writes maps as objects.
-type entries struct {
-	key, value Encoder
-	column     *array.List
-}
+// entry writes the entries of maps as members of objects.
+type entry struct{ key, value Encoder }
 
-func newEntries(f arrow.Field) *entries {
+func newEntry(f arrow.Field) *entry {
 	pair := f.Type.(*arrow.ListType).Elem().(*arrow.StructType)
 	key, value := pair.Field(0), pair.Field(1)
 	key.Name, value.Name = f.Name, f.Name
-	e := &entries{key: Compile(key), value: Compile(value)}
+	e := &entry{key: Compile(key), value: Compile(value)}
 	if arrow.IsInteger(key.Type.ID()) {
-		e.key = &quotedText{Encoder: e.key}
+		e.key = inQuotes{e.key}
 	}
 	return e
 }
 
-func (e *entries) Reset(c arrow.Array) {
-	e.column = c.(*array.List)
-	pairs := e.column.ListValues().(*array.Struct)
-	e.key.Reset(pairs.Field(0))
-	e.value.Reset(pairs.Field(1))
+func (e *entry) Reset(c arrow.Array) {
+	e.key.Reset(c.(*array.Struct).Field(0))
+	e.value.Reset(c.(*array.Struct).Field(1))
 }
 
-func (e *entries) Append(dst []byte, row int) (_ []byte, err error) {
-	from, to := e.column.ValueOffsets(row)
-	dst = append(dst, '{')
-	for i := int(from); i < int(to) && err == nil; i++ {
-		if i > int(from) {
-			dst = append(dst, ',')
-		}
-		if dst, err = e.key.Append(dst, i); err == nil {
-			dst, err = e.value.Append(append(dst, ':'), i)
-		}
+func (e *entry) Append(dst []byte, row int) ([]byte, error) {
+	dst, err := e.key.Append(dst, row)
+	if err != nil {
+		return dst, err
 	}
-	return append(dst, '}'), err
+	return e.value.Append(append(dst, ':'), row)
 }
 
 // These precede a raw value to say where it was found, in this order. As spaces, they leave the JSON valid.
@@ -85,7 +74,7 @@ const (
 )
 
 // raws are JSON values as the text has them. A missing one is empty.
-type raws struct{ texts }
+type raws struct{ varlen }
 
 func (c *raws) read(t *Text, at int) (next int, err error) {
 	if next, err = t.Skip(at); err == nil {
@@ -101,7 +90,7 @@ func (c *raws) read(t *Text, at int) (next int, err error) {
 		c.data.values = append(c.data.values, InDirectory...)
 	}
 	c.data.values = append(c.data.values, t.Bytes[at:next]...)
-	return next, c.end()
+	return next, c.offsets.end(len(c.data.values))
 }
 
 // quotedValues are strings or raw values whose JSON is in a string. Numbers and bools need no such column, as they may always be quoted.

@@ -73,7 +73,8 @@ const (
 	tried = 4
 )
 
-func newMembers(t arrow.DataType, fields []arrow.Field, reserve Reserve) *members {
+func newMembers(t *arrow.StructType, reserve Reserve) *members {
+	fields := t.Fields()
 	c := &members{typ: t, byName: map[string]int{}, byFold: map[string]int{}, byGoName: &goName{}}
 	for i, f := range fields {
 		value := f
@@ -271,16 +272,11 @@ func (c *members) resize(n int) error {
 	return nil
 }
 
-// takeFields hands over the columns.
-func (c *members) takeFields(n int) []arrow.ArrayData {
+func (c *members) take(n int) *array.Data {
 	columns := make([]arrow.ArrayData, len(c.fields))
 	for i := range c.fields {
 		columns[i] = c.fields[i].take(n)
 	}
 	c.rows = 0
-	return columns
-}
-
-func (c *members) take(n int) *array.Data {
-	return array.NewData(c.typ, n, []*memory.Buffer{nil}, c.takeFields(n), 0, 0)
+	return array.NewData(c.typ, n, []*memory.Buffer{nil}, columns, 0, 0)
 }

@@ -73,12 +73,8 @@ func (t *Text) largestArray(at, depth int) (path []string, size int) {
 	if t.Bytes[at] != '{' || depth == 0 {
 		return nil, 0
 	}
-	at = t.Space(at + 1)
-	for more := true; more; {
-		key, value, err := t.Key(at)
-		if err != nil {
-			break
-		}
+	//nolint:errcheck // the text may end early
+	t.members(at, func(key []byte, value int) (int, error) {
 		name := string(key)
 		end, err := t.Skip(value)
 		inner, n := t.largestArray(value, depth-1)
@@ -88,11 +84,8 @@ func (t *Text) largestArray(at, depth int) (path []string, size int) {
 		if n > size {
 			path, size = append([]string{name}, inner...), n
 		}
-		if err == nil {
-			at, more, err = t.after(end, '}')
-		}
-		more = more && err == nil
-	}
+		return end, err
+	})
 	return path, size
 }
 

@@ -44,14 +44,36 @@ func Boxed(f arrow.Field) (inner arrow.Field, ok bool) {
 	return inner, true
 }
 
+// Unboxed returns the column of the values in f, without the boxes around it.
+func Unboxed(f arrow.Field) arrow.Field {
+	if inner, ok := Boxed(f); ok {
+		return Unboxed(inner)
+	}
+	return f
+}
+
+// MembersOf returns the fields of the objects in a column, also within arrays.
+func MembersOf(f arrow.Field) []arrow.Field {
+	switch t := Unboxed(f).Type.(type) {
+	case arrow.ListLikeType:
+		return MembersOf(t.ElemField())
+	case *arrow.StructType:
+		if !IsTime(t) {
+			return t.Fields()
+		}
+	}
+	return nil
+}
+
 type boxed struct{ Encoder }
 
 func (e *boxed) Reset(c arrow.Array) { e.Encoder.Reset(c.(*array.Struct).Field(0)) }
 
 // list writes the rows of List and FixedSizeList columns.
 type list struct {
-	element Encoder
-	column  array.ListLike
+	element   Encoder
+	open, end byte // the brackets
+	column    array.ListLike
 }
 
 func (e *list) Reset(c arrow.Array) {
@@ -61,7 +83,7 @@ func (e *list) Reset(c arrow.Array) {
 
 func (e *list) Append(dst []byte, row int) ([]byte, error) {
 	from, to := e.column.ValueOffsets(row)
-	dst = append(dst, '[')
+	dst = append(dst, e.open)
 	for i := from; i < to; i++ {
 		if i > from {
 			dst = append(dst, ',')
@@ -71,7 +93,7 @@ func (e *list) Append(dst []byte, row int) ([]byte, error) {
 			return dst, err
 		}
 	}
-	return append(dst, ']'), nil
+	return append(dst, e.end), nil
 }
 
 // Object writes rows as objects with one member for each column.

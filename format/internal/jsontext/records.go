@@ -30,7 +30,7 @@ func NewRecords(schema *arrow.Schema, scalar bool, reserve Reserve) *Records {
 	if scalar {
 		r.record = columnOf(schema.Field(0), reserve)
 	} else {
-		r.record = newMembers(nil, schema.Fields(), reserve)
+		r.record = newMembers(arrow.StructOf(schema.Fields()...), reserve)
 	}
 	return r
 }
@@ -98,19 +98,12 @@ func (r *Records) Len() int { return r.rows }
 
 // Take hands the records over, and starts again. The caller releases them.
 func (r *Records) Take() arrow.Record {
-	var columns []arrow.ArrayData
-	if r.scalar {
-		columns = []arrow.ArrayData{r.record.take(r.rows)}
-	} else {
-		columns = r.record.(*members).takeFields(r.rows)
-	}
-	arrays := make([]arrow.Array, len(columns))
-	for i, c := range columns {
-		arrays[i] = array.MakeFromData(c)
-	}
-	rec := array.NewRecord(r.schema, arrays, int64(r.rows))
+	values := array.MakeFromData(r.record.take(r.rows))
 	r.rows = 0
-	return rec
+	if r.scalar {
+		return array.NewRecord(r.schema, []arrow.Array{values}, int64(values.Len()))
+	}
+	return array.RecordFromStructArray(values.(*array.Struct), r.schema)
 }
 
 // members calls read for each member of the object at an offset, and returns where the object ends. read returns where the value ends.

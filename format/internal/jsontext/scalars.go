@@ -4,6 +4,7 @@ import (
 	"math"
 	"strconv"
 	"time"
+	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -31,37 +32,34 @@ func newScalars[E any](typ arrow.DataType, name string, reserve Reserve, parse f
 func (c *scalars[E]) read(t *Text, at int) (int, error) {
 	v, next := c.parse(t, at)
 	if next == at {
-		var err error
-		if v, next, err = unquoted(t, at, c.name, c.parse); err != nil {
-			return at, err
-		}
+		return c.readQuoted(t, at)
 	}
 	return next, c.add(v)
 }
 
 func (c *scalars[E]) take(n int) *array.Data { return newData(c.typ, n, c.buffer.take()) }
 
-// unquoted parses a value in quotes. Many programs write large numbers so, because JavaScript has no integers of 64 bits.
-func unquoted[E any](t *Text, at int, name string, parse func(*Text, int) (E, int)) (v E, next int, err error) {
+// readQuoted reads a value in quotes. Many programs write large numbers so, because JavaScript has no integers of 64 bits.
+func (c *scalars[E]) readQuoted(t *Text, at int) (int, error) {
 	if t.Bytes[at] == '"' {
-		var s []byte
-		if s, next, err = t.text(at); err != nil {
-			return v, at, err
+		s, next, err := t.text(at)
+		if err != nil {
+			return at, err
 		}
 		inner := Text{Bytes: append(append([]byte(nil), s...), '\n'), Lines: true}
 		if from := inner.Space(0); from < len(s) {
-			if v, to := parse(&inner, from); to > from && inner.Space(to) == len(s) {
-				return v, next, nil
+			if v, to := c.parse(&inner, from); to > from && inner.Space(to) == len(s) {
+				return next, c.add(v)
 			}
 		}
 	}
-	return v, at, t.typeError(at, name)
+	return at, t.typeError(at, c.name)
 }
 
 // integers are integers of any width.
-type integers[E int8 | int16 | int32 | int64 | uint8 | uint16 | uint32 | uint64] struct{ scalars[E] }
+type integers[E anyInteger] struct{ scalars[E] }
 
-func newIntegers[E int8 | int16 | int32 | int64 | uint8 | uint16 | uint32 | uint64](typ arrow.DataType, reserve Reserve) *integers[E] {
+func newIntegers[E anyInteger](typ arrow.DataType, reserve Reserve) *integers[E] {
 	return &integers[E]{*newScalars(typ, typ.String(), reserve, integerAt[E])}
 }
 
@@ -86,7 +84,7 @@ func (c *integers[E]) read(t *Text, at int) (int, error) {
 	return i, c.add(e)
 }
 
-func integerAt[E int8 | int16 | int32 | int64 | uint8 | uint16 | uint32 | uint64](t *Text, at int) (E, int) {
+func integerAt[E anyInteger](t *Text, at int) (E, int) {
 	n, next := t.number(at)
 	magnitude, ok := n.whole()
 	v := E(magnitude)
@@ -102,41 +100,29 @@ func integerAt[E int8 | int16 | int32 | int64 | uint8 | uint16 | uint32 | uint64
 	return v, next
 }
 
-// power64 and power32 are the powers of ten that a float represents exactly.
-var (
-	power64 = [...]float64{1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22}
-	power32 = [...]float32{1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10}
-)
-
-// float64At rounds as strconv does. A number with few digits is one product or one division of two exact numbers, so it
-// is rounded only once: W. D. Clinger, How to Read Floating Point Numbers Accurately, 1990.
-func float64At(t *Text, at int) (v float64, next int) {
-	n, next := t.number(at)
-	if next == at || n.digits > 1<<53 || n.exp >= len(power64) || -n.exp >= len(power64) {
-		return anyFloat(t, at, next, 64)
-	}
-	if v = float64(n.digits); n.exp < 0 {
-		v /= power64[-n.exp]
-	} else {
-		v *= power64[n.exp]
-	}
-	if n.negative {
-		v = -v
-	}
-	return v, next
+// powers are the powers of ten that a float64 represents exactly. A float32 represents those up to 1e10.
+var powers = [...]float64{
+	1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11,
+	1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22,
 }
 
-// float32At is float64At with one rounding to 24 bits.
-func float32At(t *Text, at int) (v float32, next int) {
-	n, next := t.number(at)
-	if next == at || n.digits > 1<<24 || n.exp >= len(power32) || -n.exp >= len(power32) {
-		v, next := anyFloat(t, at, next, 32)
-		return float32(v), next
+// floatAt rounds as strconv does. A number with few digits is one product or one division of two exact numbers, so it
+// is rounded only once: W. D. Clinger, How to Read Floating Point Numbers Accurately, 1990.
+func floatAt[F float32 | float64](t *Text, at int) (v F, next int) {
+	size := 8 * int(unsafe.Sizeof(v))
+	mostDigits, mostExp := uint64(1<<53), 22
+	if size == 32 {
+		mostDigits, mostExp = 1<<24, 10
 	}
-	if v = float32(n.digits); n.exp < 0 {
-		v /= power32[-n.exp]
+	n, next := t.number(at)
+	if next == at || n.digits > mostDigits || max(n.exp, -n.exp) > mostExp {
+		v, next := anyFloat(t, at, next, size)
+		return F(v), next
+	}
+	if v = F(n.digits); n.exp < 0 {
+		v /= F(powers[-n.exp])
 	} else {
-		v *= power32[n.exp]
+		v *= F(powers[n.exp])
 	}
 	if n.negative {
 		v = -v
@@ -182,18 +168,7 @@ func durationAt(t *Text, at int) (int64, int) {
 }
 
 // bools are collected as bytes and packed into bits at the end.
-type bools struct{ flags }
-
-func (c *bools) read(t *Text, at int) (int, error) {
-	v, next := boolAt(t, at)
-	if next == at {
-		var err error
-		if v, next, err = unquoted(t, at, "bool", boolAt); err != nil {
-			return at, err
-		}
-	}
-	return next, c.add(v)
-}
+type bools struct{ scalars[bool] }
 
 func boolAt(t *Text, at int) (v bool, next int) {
 	switch {
@@ -206,14 +181,12 @@ func boolAt(t *Text, at int) (v bool, next int) {
 }
 
 func (c *bools) take(n int) *array.Data {
-	bits, _ := c.pack()
-	return newData(arrow.FixedWidthTypes.Boolean, n, bits)
+	bits, _ := pack(&c.buffer)
+	return newData(c.typ, n, bits)
 }
 
-type flags struct{ buffer[bool] }
-
-// pack hands over the flags as bits, and returns how many are set.
-func (f *flags) pack() (bits *memory.Buffer, set int) {
+// pack hands over flags as bits, and returns how many are set.
+func pack(f *buffer[bool]) (bits *memory.Buffer, set int) {
 	packed := make([]byte, bitutil.BytesForBits(int64(len(f.values))))
 	for i, v := range f.values {
 		if v {

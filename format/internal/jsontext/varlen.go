@@ -14,47 +14,22 @@ import (
 
 // varlen are values of varying length.
 type varlen struct {
-	offsets buffer[int32] // empty, or one more than there are values
+	typ     arrow.DataType
+	offsets offsets
 	data    buffer[byte]
 }
 
-func newVarlen(reserve Reserve) varlen {
-	return varlen{offsets: buffer[int32]{reserve: reserve}, data: buffer[byte]{reserve: reserve}}
-}
-
-// end ends a value at the end of the data.
-func (c *varlen) end() error {
-	if len(c.offsets.values) == 0 {
-		if err := c.offsets.add(0); err != nil {
-			return err
-		}
-	}
-	return c.offsets.add(int32(len(c.data.values)))
+func newVarlen(t arrow.DataType, reserve Reserve) varlen {
+	return varlen{typ: t, offsets: offsets{buffer[int32]{reserve: reserve}}, data: buffer[byte]{reserve: reserve}}
 }
 
 func (c *varlen) resize(n int) error {
-	old := max(len(c.offsets.values)-1, 0)
-	for ; old < n; old++ {
-		if err := c.end(); err != nil {
-			return err
-		}
-	}
-	// There may be data of a value that has no end.
-	c.offsets.values = c.offsets.values[:min(n+1, len(c.offsets.values))]
-	size := int32(0)
-	if last := len(c.offsets.values) - 1; last >= 0 {
-		size = c.offsets.values[last]
-	}
+	size, err := c.offsets.keep(n)
 	c.data.values = c.data.values[:size]
-	return nil
+	return err
 }
 
-func (c *varlen) takeAs(t arrow.DataType, n int) *array.Data {
-	if n == 0 {
-		c.offsets.values = make([]int32, 1)
-	}
-	return newData(t, n, c.offsets.take(), c.data.take())
-}
+func (c *varlen) take(n int) *array.Data { return newData(c.typ, n, c.offsets.take(), c.data.take()) }
 
 // texts are strings. A value of another type becomes its JSON, so a field of any shape can be read as a string.
 type texts struct{ varlen }
@@ -79,10 +54,8 @@ func (c *texts) read(t *Text, at int) (next int, err error) {
 		return at, err
 	}
 	c.data.values = append(c.data.values, s...)
-	return next, c.end()
+	return next, c.offsets.end(len(c.data.values))
 }
-
-func (c *texts) take(n int) *array.Data { return c.takeAs(arrow.BinaryTypes.String, n) }
 
 // blobs are bytes in base64.
 type blobs struct{ varlen }
@@ -105,10 +78,8 @@ func (c *blobs) read(t *Text, at int) (next int, err error) {
 	if c.data.values, err = base64.StdEncoding.AppendDecode(c.data.values, s); err != nil {
 		return at, t.typeError(at, name)
 	}
-	return next, c.end()
+	return next, c.offsets.end(len(c.data.values))
 }
-
-func (c *blobs) take(n int) *array.Data { return c.takeAs(arrow.BinaryTypes.Binary, n) }
 
 // IsDigest reports whether a text is probably a digest in hexadecimal and not base64, which contains the same characters.
 // The base64 of 24 random bytes consists only of hexadecimal digits once in 2^64 times. That of repeated bytes may do so,
