@@ -127,14 +127,6 @@ func shapeOf(codec *batch.RowCodec, t reflect.Type) (members []arrow.Field, arra
 	if jsontext.Marked(value, convert.Raw) {
 		return forms.Shape(t)
 	}
-	return nil, isList(value)
-}
-
-// isList reports whether the values of a column are arrays, or may be.
-func isList(f arrow.Field) bool {
-	if inner, ok := jsontext.Boxed(f); ok {
-		return isList(inner)
-	}
-	_, ok := f.Type.(arrow.ListLikeType)
-	return ok && !jsontext.IsObject(f.Type)
+	list, ok := jsontext.Unboxed(value).Type.(arrow.ListLikeType)
+	return nil, ok && !jsontext.IsObject(list)
 }

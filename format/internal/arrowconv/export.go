@@ -28,9 +28,7 @@ func outwards(fields []arrow.Field) []arrow.Field {
 }
 
 func exportField(f arrow.Field) arrow.Field {
-	if inner, ok := jsontext.Boxed(f); ok {
-		return exportField(inner)
-	}
+	f = jsontext.Unboxed(f)
 	f.Metadata = arrow.Metadata{}
 	switch t := f.Type.(type) {
 	case *arrow.ListType:

@@ -67,16 +67,11 @@ func JSON(path string, f arrow.Field) []byte {
 	if arrow.IsInteger(f.Type.ID()) && len(value) > 1 {
 		value = cmp.Or(strings.TrimLeft(value, "0"), "0") // month=01
 	}
-	return quoted(value)
+	return jsontext.AppendString(nil, value)
 }
 
 // typeOf returns the type of a field's values.
-func typeOf(f arrow.Field) arrow.Type {
-	if inner, ok := jsontext.Boxed(f); ok {
-		return typeOf(inner)
-	}
-	return f.Type.ID()
-}
+func typeOf(f arrow.Field) arrow.Type { return jsontext.Unboxed(f).Type.ID() }
 
 // New returns the column that the directories of a file give a field, or nil if they don't name it.
 func New(path string, f arrow.Field) (*Column, error) {
@@ -93,19 +88,6 @@ func New(path string, f arrow.Field) (*Column, error) {
 		return nil, fault.WithClass(fault.User, fmt.Errorf("%s: the directory %s=%s does not fit the field: %w", path, f.Name, value, err))
 	}
 	return c, nil
-}
-
-// quoted returns a text as JSON. Bytes that are not UTF-8 stay as they are, unlike in encoding/json.
-func quoted(s string) []byte {
-	out := []byte{'"'}
-	for _, c := range []byte(s) {
-		if c < ' ' || c == '"' || c == '\\' {
-			out = fmt.Appendf(out, "\\u%04x", c)
-		} else {
-			out = append(out, c)
-		}
-	}
-	return append(out, '"')
 }
 
 // Rows returns the column of n records.
