@@ -1,11 +1,12 @@
 package writecheck
 
 import (
-	"hash/maphash"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"fletch/internal/data/rowhash"
 )
 
 // UniqueKeys requires that a map has each key once. Without it, the entries are written as a list.
@@ -39,11 +40,15 @@ func IsMap(t arrow.DataType) bool {
 		pair.NumFields() == 2 && pair.Field(0).Name == "key" && pair.Field(1).Name == "value" && !pair.Field(0).Nullable
 }
 
-// hasUniqueKeys compares hashes of 64 bits. Their seed is random, so no input can make them collide.
+// hasUniqueKeys compares hashes of 64 bits. Keys that are made to collide only fail their own record.
 func hasUniqueKeys(maps array.ListLike) bool {
 	entries := elementsOf(maps)
 	defer entries.Release()
-	hashes := hashesOf(entries.(*array.Struct).Field(0))
+	column := []arrow.Array{entries.(*array.Struct).Field(0)}
+	hashes := make([]uint64, entries.Len())
+	for from := 0; from < len(hashes); from += rowhash.Rows {
+		rowhash.Batch(hashes[from:min(from+rowhash.Rows, len(hashes))], column, from)
+	}
 	for i := range maps.Len() {
 		start, end := maps.ValueOffsets(i)
 		keys := hashes[:end-start]
@@ -68,56 +73,3 @@ func hasDuplicate(hashes []uint64) bool {
 	}
 	return false
 }
-
-var seed = maphash.MakeSeed()
-
-// hashesOf returns a hash of each value of a column of the records.
-func hashesOf(a arrow.Array) []uint64 {
-	out := make([]uint64, a.Len())
-	if len(out) == 0 {
-		return nil
-	}
-	hash, hasNulls := hashOf(a), a.NullN() > 0
-	for i := range out {
-		if !hasNulls || a.IsValid(i) {
-			out[i] = hash(i)
-		}
-	}
-	return out
-}
-
-func hashOf(a arrow.Array) func(i int) uint64 {
-	switch a := a.(type) {
-	case *array.String:
-		return func(i int) uint64 { return maphash.String(seed, a.Value(i)) }
-	case *array.Binary:
-		return func(i int) uint64 { return maphash.Bytes(seed, a.Value(i)) }
-	case *array.Boolean:
-		return func(i int) uint64 { return maphash.Comparable(seed, a.Value(i)) }
-	case *array.Struct:
-		all := make([]uint64, a.Len())
-		for field := range a.NumField() {
-			for i, h := range hashesOf(a.Field(field)) {
-				all[i] = combined(all[i], h)
-			}
-		}
-		return func(i int) uint64 { return all[i] }
-	case array.ListLike:
-		elements := elementsOf(a)
-		defer elements.Release()
-		hashes := hashesOf(elements)
-		first, _ := a.ValueOffsets(0)
-		return func(i int) (all uint64) {
-			start, end := a.ValueOffsets(i)
-			for _, h := range hashes[start-first : end-first] {
-				all = combined(all, h)
-			}
-			return all + 1 // an empty list is no null
-		}
-	}
-	width := a.DataType().(arrow.FixedWidthDataType).Bytes()
-	values := a.Data().Buffers()[1].Bytes()[a.Data().Offset()*width:]
-	return func(i int) uint64 { return maphash.Bytes(seed, values[i*width:][:width]) }
-}
-
-func combined(a, b uint64) uint64 { return maphash.Comparable(seed, [2]uint64{a, b}) }
