@@ -26,6 +26,7 @@ const maxOthers = 32
 
 // Fields notes which fields of a struct an input has.
 type Fields struct {
+	prefix string // the path of the struct, with a dot after each name
 	fields []field
 	met    bool     // the input has such a struct
 	others []string // names in the input that no field has
@@ -42,26 +43,20 @@ type field struct {
 }
 
 // New returns the fields of a column's values: of a struct, or of the structs in a list. Other types have none.
-func New(column arrow.Field) *Fields {
-	if inner, ok := jsontext.Boxed(column); ok {
-		return New(inner)
-	}
-	if list, ok := column.Type.(arrow.ListLikeType); ok {
-		return New(list.ElemField())
-	}
-	s := &Fields{}
-	if t, ok := column.Type.(*arrow.StructType); ok && !jsontext.IsTime(t) {
-		for _, f := range t.Fields() {
-			zero, ok := f.Metadata.GetValue(convert.ZeroIfAbsent)
-			tag := "fletch"
-			if jsontext.Marked(f, convert.Field) && ok {
-				tag = "json"
-			}
-			s.fields = append(s.fields, field{
-				name: f.Name, tag: tag, inner: New(f),
-				warns: (f.Nullable || ok) && zero != convert.Expected, required: zero == convert.Required,
-			})
+func New(column arrow.Field) *Fields { return newFields(column, "") }
+
+func newFields(column arrow.Field, prefix string) *Fields {
+	s := &Fields{prefix: prefix}
+	for _, f := range jsontext.MembersOf(column) {
+		zero, ok := f.Metadata.GetValue(convert.ZeroIfAbsent)
+		tag := "fletch"
+		if jsontext.Marked(f, convert.Field) && ok {
+			tag = "json"
 		}
+		s.fields = append(s.fields, field{
+			name: f.Name, tag: tag, inner: newFields(f, prefix+f.Name+"."),
+			warns: (f.Nullable || ok) && zero != convert.Expected, required: zero == convert.Required,
+		})
 	}
 	return s
 }
@@ -110,37 +105,41 @@ func (s *Fields) Any() bool {
 // Report calls warnIfAll for each field that was not found. A task without records can't tell whether the input has it.
 // advice is added to the warnings.
 func (s *Fields) Report(warnIfAll func(topic, text string), records bool, advice string) {
-	s.report(warnIfAll, "", records, advice)
+	s.eachAbsent(func(in *Fields, f field) {
+		switch {
+		case !f.warns:
+		case records && in.met:
+			warnIfAll(in.prefix+f.name, fmt.Sprintf("no record has the field {topic}, so it is always empty; "+
+				"the input has %s: if one of these is meant, name it in a tag such as `%s:\"user_id\"`%s",
+				in.names(), f.tag, advice))
+		default:
+			warnIfAll(in.prefix+f.name, "")
+		}
+	})
 }
 
-func (s *Fields) report(warnIfAll func(topic, text string), prefix string, records bool, advice string) {
+// eachAbsent calls visit for the fields that were not found, at any depth, with the struct that they are in.
+func (s *Fields) eachAbsent(visit func(in *Fields, f field)) {
 	for _, f := range s.fields {
-		path := prefix + f.name
-		switch {
-		case f.found || !f.warns:
-		case records && s.met:
-			warnIfAll(path, fmt.Sprintf("no record has the field {topic}, so it is always empty; the input has %s: if one of these is meant, "+
-				"name it in a tag such as `%s:\"user_id\"`%s", s.names(prefix), f.tag, advice))
-		default:
-			warnIfAll(path, "")
+		if !f.found {
+			visit(s, f)
 		}
-		f.inner.report(warnIfAll, path+".", records, advice)
+		f.inner.eachAbsent(visit)
 	}
 }
 
 // names lists names that the input has. Those that no field has come first, because one of them is probably meant.
-func (s *Fields) names(prefix string) string {
+func (s *Fields) names() string {
 	names := slices.Sorted(slices.Values(s.others))
 	for _, f := range s.fields {
 		if f.spelling != "" {
 			names = append(names, f.spelling)
 		}
 	}
-	list := List(names)
-	if prefix != "" {
-		list += " in " + strings.TrimSuffix(prefix, ".")
+	if s.prefix == "" {
+		return List(names)
 	}
-	return list
+	return List(names) + " in " + strings.TrimSuffix(s.prefix, ".")
 }
 
 // List quotes the first few of an input's names for a message.
