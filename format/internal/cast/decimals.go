@@ -162,7 +162,7 @@ func decimalsToNumbers[D exact.Number](from Type, to arrow.FixedWidthDataType) C
 			for i, v := range wide[:len(out)] {
 				low, ok := int64(v.LowBits()), true
 				switch short := v.HighBits() == low>>63; {
-				case short && divides && low > -1e15 && low < 1e15:
+				case short && divides && low > -1e15 && low < 1e15: // a float64 identifies every number of 15 digits
 					out[i] = D(float64(low) / unit)
 				case short && scale == 0:
 					out[i], ok = exact.Convert[D](low)

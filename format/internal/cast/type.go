@@ -79,9 +79,7 @@ func (t Type) Advice() string {
 	case None:
 		return "Fletch can't read this type, so write the file with another one"
 	case Int:
-		field = fmt.Sprint("an int", t.Bits)
-	case Uint:
-		field = fmt.Sprint("a uint", t.Bits)
+		field = "an " + t.Natural()
 	case Float:
 		if t.Bits < 64 {
 			field += " or a float64"

@@ -81,9 +81,6 @@ func FromDecimal[D Number](unscaled *big.Int, scale int32) (D, bool) {
 			d, ok := Convert[D](v / unit)
 			return d, ok && v%unit == 0
 		}
-		if bitsOf[D]() == 64 && v > -1e15 && v < 1e15 { // a float64 identifies every number of 15 digits
-			return D(float64(v) / float64(unit)), true
-		}
 	}
 	r := new(big.Rat).SetInt(unscaled)
 	r.Quo(r, Power(scale))
