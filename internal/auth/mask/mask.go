@@ -108,11 +108,11 @@ func (m *Mask) Text(s string) string {
 	if m == nil {
 		return s
 	}
-	return replace(s, m.find(s), 0)
+	return Replace(s, m.find(s), 0)
 }
 
-// replace returns s from an offset on, with *** for each run of hidden bytes that begins there or later.
-func replace(s string, hidden []bool, offset int) string {
+// Replace returns s from an offset on, with *** for each run of hidden bytes that begins there or later.
+func Replace(s string, hidden []bool, offset int) string {
 	if hidden == nil {
 		return s[offset:]
 	}

@@ -41,6 +41,6 @@ func (w *Writer) Flush() error {
 func (w *Writer) pass(text string, hold int) error {
 	from, to := len(w.tail)-w.held, len(text)-hold
 	w.tail, w.held = text[max(0, to-fragmentBytes):], hold
-	_, err := io.WriteString(w.to, replace(text[:to], w.mask.find(text), from))
+	_, err := io.WriteString(w.to, Replace(text[:to], w.mask.find(text), from))
 	return err
 }

@@ -41,13 +41,7 @@ const maxWordBytes = 8
 // Mask returns the arguments with *** in place of what looks like a secret. In doubt it hides too much.
 func Mask(args []string) (shown []string) {
 	for _, a := range parse(args) {
-		var out strings.Builder
-		end := a.offset
-		for _, s := range a.spans() {
-			out.WriteString(a.text[end:s.from] + "***")
-			end = s.to
-		}
-		shown = append(shown, out.String()+a.text[end:])
+		shown = append(shown, mask.Replace(a.text[a.offset:], a.hidden[a.offset:], 0))
 	}
 	return shown
 }
@@ -59,8 +53,7 @@ func Values(args []string, plan string) (values []string) {
 		for _, s := range a.passwords() {
 			values = append(values, a.text[s.from:s.to])
 		}
-		for _, s := range a.spans() {
-			value := a.text[s.from:s.to]
+		for _, value := range a.hiddenParts() {
 			if len(value) > maxWordBytes && strings.ContainsAny(value, "0123456789") && !strings.Contains(plan, value) {
 				values = append(values, value)
 			}
@@ -122,7 +115,8 @@ func findHidden(arg string) []bool {
 	for _, at := range assignment.FindAllStringSubmatchIndex(arg, -1) {
 		name := arg[at[2]:at[3]]
 		isProse := at[4] >= 0 && name[0] != '-' && !strings.HasPrefix(arg[at[1]:], "'")
-		if name[0] != '/' && !isProse && namesSecret(name) {
+		isSecret := secretName.MatchString(name) && !harmlessName.MatchString(name)
+		if name[0] != '/' && !isProse && isSecret {
 			hide(at[1], len(arg))
 			break
 		}
@@ -130,21 +124,19 @@ func findHidden(arg string) []bool {
 	return hidden
 }
 
-func namesSecret(name string) bool {
-	return secretName.MatchString(name) && !harmlessName.MatchString(name)
-}
-
-// spans returns the hidden parts.
-func (a argument) spans() (spans []span) {
-	for i := a.offset; i < len(a.text); i++ {
-		if a.hidden[i] && (i == a.offset || !a.hidden[i-1]) {
-			spans = append(spans, span{from: i})
+// hiddenParts returns what Mask replaces.
+func (a argument) hiddenParts() (parts []string) {
+	from := a.offset
+	for to := from; to <= len(a.text); to++ {
+		if to < len(a.text) && a.hidden[to] {
+			continue
 		}
-		if a.hidden[i] {
-			spans[len(spans)-1].to = i + 1
+		if to > from {
+			parts = append(parts, a.text[from:to])
 		}
+		from = to + 1
 	}
-	return spans
+	return parts
 }
 
 // passwords returns the hidden parts that are secrets beyond doubt.
