@@ -118,13 +118,10 @@ func identify(chain []*x509.Certificate, trusts func(server string) bool, usage 
 	if len(chain) < 2 || !trusts(serverName(chain[len(chain)-1])) {
 		return Identity{}, errForeign
 	}
-	roots, intermediates := x509.NewCertPool(), x509.NewCertPool()
-	roots.AddCert(chain[len(chain)-1])
-	for _, certificate := range chain[1 : len(chain)-1] {
-		intermediates.AddCert(certificate)
-	}
-	leaf := chain[0]
-	_, err := leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{usage}})
+	leaf, last := chain[0], len(chain)-1
+	_, err := leaf.Verify(x509.VerifyOptions{
+		Roots: poolOf(chain[last:]), Intermediates: poolOf(chain[1:last]), CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{usage},
+	})
 	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.Expired {
 		return Identity{}, fmt.Errorf("its certificate is valid from %s to %s, but this machine's clock says %s: set the clock, or renew the certificate",
 			leaf.NotBefore.Format(time.RFC3339), leaf.NotAfter.Format(time.RFC3339), now.UTC().Format(time.RFC3339))
@@ -133,6 +130,14 @@ func identify(chain []*x509.Certificate, trusts func(server string) bool, usage 
 		return Identity{}, errForeign
 	}
 	return identityOf(leaf)
+}
+
+func poolOf(certificates []*x509.Certificate) *x509.CertPool {
+	pool := x509.NewCertPool()
+	for _, c := range certificates {
+		pool.AddCert(c)
+	}
+	return pool
 }
 
 // identityOf returns the identity in a certificate.

@@ -44,18 +44,13 @@ func NewCredentials(who Identity, secret func() *Secret) *Credentials {
 // AllowPlaintext also permits unencrypted connections with peers that can't encrypt, so that a running cluster can get a secret one process at a
 // time. It returns c.
 func (c *Credentials) AllowPlaintext() *Credentials {
-	c.fallback = &plaintextFallback{}
+	c.fallback = &plaintextFallback{servers: map[string]failedHandshakes{}}
 	return c
 }
 
 // Anonymous returns the credentials of a client without a secret. It verifies servers by the names of the cluster's authorities.
 func Anonymous(servers ...string) *Credentials {
 	return &Credentials{wantedAuthority: func() string { return servers[0] }, trusts: func(s string) bool { return slices.Contains(servers, s) }}
-}
-
-func (c *Credentials) with(t Token) *Credentials {
-	c.token = t.Text()
-	return c
 }
 
 // Token returns the token that is sent with each call, or an empty string.

@@ -7,6 +7,8 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 )
 
@@ -73,14 +75,7 @@ func (c *externalCA) setLeaf(leaf *x509.Certificate, intermediates []*x509.Certi
 	if err != nil {
 		return err
 	}
-	pool := x509.NewCertPool()
-	for _, certificate := range intermediates {
-		pool.AddCert(certificate)
-	}
-	roots := x509.NewCertPool()
-	for _, certificate := range c.authorities {
-		roots.AddCert(certificate)
-	}
+	roots, pool := poolOf(slices.Collect(maps.Values(c.authorities))), poolOf(intermediates)
 	chains, err := leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: pool, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 	if err != nil {
 		return fmt.Errorf("the certificate of this process: %w", err)

@@ -44,9 +44,6 @@ func (p *plaintextFallback) recordFailure(conn net.Conn, certain bool) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.servers == nil {
-		p.servers = map[string]failedHandshakes{}
-	}
 	count := p.servers[conn.RemoteAddr().String()].count + 1
 	if certain {
 		count = fallbackAfter

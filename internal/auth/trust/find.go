@@ -22,7 +22,9 @@ func ForCommand(path string) (*Credentials, error) {
 			return nil, err
 		}
 		if token, ok := ParseToken(string(text)); ok {
-			return Anonymous(token.server).with(token), nil
+			creds := Anonymous(token.server)
+			creds.token = token.Text()
+			return creds, nil
 		}
 		if strings.Contains(string(text), tokenPrefix) {
 			return nil, fmt.Errorf("the token in %s is incomplete or damaged: the file must have the line that fletch token create has printed, and nothing else", path)

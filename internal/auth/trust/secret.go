@@ -77,29 +77,23 @@ func randomKey() (*key, error) {
 }
 
 // derive returns 32 bytes that depend on the seed and on what they are for.
-func derive(seed []byte, purpose string) ([]byte, error) {
-	return hkdf.Key(sha256.New, seed, nil, "fletch "+purpose, 32)
+func derive(seed []byte, purpose string) []byte {
+	key, err := hkdf.Key(sha256.New, seed, nil, "fletch "+purpose, 32)
+	if err != nil {
+		panic(err) // impossible: it refuses only other lengths and hashes
+	}
+	return key
 }
 
 var errKeyFormat = errors.New("its format is invalid")
 
-func newKey(seed []byte) (*key, error) {
+func newKey(seed []byte) (k *key, err error) {
 	if len(seed) != seedBytes {
 		return nil, errKeyFormat
 	}
-	signing, err := derive(seed, "authority")
-	if err != nil {
-		return nil, err
-	}
-	k := &key{encoded: seed, signer: ed25519.NewKeyFromSeed(signing)}
-	if k.tickets, err = derive(seed, "tickets"); err != nil {
-		return nil, err
-	}
-	if k.pages, err = derive(seed, "pages"); err != nil {
-		return nil, err
-	}
-	if k.encryption, err = derive(seed, "secrets of jobs"); err != nil {
-		return nil, err
+	k = &key{
+		encoded: seed, signer: ed25519.NewKeyFromSeed(derive(seed, "authority")),
+		tickets: derive(seed, "tickets"), pages: derive(seed, "pages"), encryption: derive(seed, "secrets of jobs"),
 	}
 	if k.authority, err = newAuthority(k.signer); err != nil {
 		return nil, err

@@ -38,8 +38,6 @@ func openAs(role Role, path string, warn func(error)) (*Source, error) {
 		return nil, err
 	}
 	s := &Source{path: path, role: role, warn: warn}
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	return s, s.read()
 }
 

@@ -48,10 +48,7 @@ func (k *key) forWorkers() (*key, error) {
 	if k.worker != nil {
 		return k, nil
 	}
-	private, err := derive(k.encoded, "workers")
-	if err != nil {
-		return nil, err
-	}
+	private := derive(k.encoded, "workers")
 	// It has no DNS name. Clients that check names instead of roles, such as Prometheus, would take its holder for a master.
 	template := leafTemplate(Identity{Role: Worker}, time.Unix(0, 0), forever)
 	template.SerialNumber = big.NewInt(2)
