@@ -17,6 +17,7 @@ import (
 	"fletch/format/internal/input"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/lines"
+	"fletch/format/internal/missingfield"
 	"fletch/internal/files/readnotes"
 )
 
@@ -54,7 +55,10 @@ type reader struct {
 	scalar  bool
 	opener  byte // the bracket that a record begins with
 	records *jsontext.Records
-	names   names
+
+	fields        *missingfield.Fields // those that the split's records have
+	hadRecord     bool
+	wrapperAdvice string // see noteFirst
 
 	reading  bool // the current range has not ended
 	form     form
@@ -72,11 +76,12 @@ type reader struct {
 
 // newReader returns a reader of objects, or of the bare values of the one column if scalar is set.
 func newReader(files []plan.FileRange, schema *arrow.Schema, scalar bool, s *settings) *reader {
-	r := &reader{settings: s, schema: schema, scalar: scalar, names: newNames(schema, scalar), hold: input.NewHold(s.memory)}
+	r := &reader{settings: s, schema: schema, scalar: scalar, hold: input.NewHold(s.memory)}
 	if r.opener = '{'; s.arrays {
 		r.opener = '['
 	}
 	r.records = jsontext.NewRecords(schema, scalar, r.reserveColumn)
+	r.fields = missingfield.New(jsontext.RecordField(schema, scalar))
 	r.window = window{onRead: s.alive, joinedHold: input.NewHold(s.memory), blocks: lines.NewReader(files, lines.Config{
 		Context: s.ctx, Chunk: lines.ChunkBytes, MaxLine: min(s.maxLine, lines.MaxLineLimit), Memory: s.memory, Start: s.start, Chunked: true,
 	})}
@@ -92,7 +97,7 @@ func (r *reader) Next() (arrow.Record, error) {
 	r.err = cmp.Or(err, r.err)
 	ended := r.err == io.EOF || exec.DamageOf(r.err) != nil //nolint:errorlint // the job may go on after damage
 	if ended && r.warn != nil {
-		r.names.report(r.records, r.warn, r.stop)
+		r.reportFields()
 	}
 	return rec, err
 }
@@ -138,7 +143,7 @@ func (r *reader) nextFile() (err error) {
 		for i, f := range fields {
 			value, underGoName := directoryValue(r.in.Path, f, fields)
 			if r.records.SetMissing(i, value, underGoName); value != nil {
-				r.names.fields.Supply(i)
+				r.fields.Supply(i)
 			}
 		}
 	}
@@ -241,8 +246,8 @@ func (r *reader) accept(end int) error {
 		return r.tooLong()
 	}
 	r.previous = end - r.at
-	if !r.names.records {
-		r.names.first(r.records, r.advice)
+	if !r.hadRecord {
+		r.noteFirst()
 	}
 	r.starts = append(r.starts, r.offset())
 	r.consume(end)
@@ -279,7 +284,7 @@ func (r *reader) quarantine(end int, wrong *jsontext.Error) error {
 	if len(r.around) == 0 {
 		wrong = r.alone(record, wrong)
 	}
-	if wrong.Missing && !r.names.records && !strings.ContainsAny(wrong.Field, ".[") {
+	if wrong.Missing && !r.hadRecord && !strings.ContainsAny(wrong.Field, ".[") {
 		wrong.Why += r.advice()
 	}
 	err := r.fail(r.offset(), bytes.TrimRight(record, spaces+","), wrong)

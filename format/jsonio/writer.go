@@ -19,13 +19,11 @@ type writer struct {
 
 // newWriter returns a writer of objects, or of the bare values of the one column if scalar is set.
 func newWriter(schema *arrow.Schema, scalar bool, out io.Writer) *writer {
-	w := &writer{Writer: lines.NewWriter(out, nil)}
+	w := &writer{Writer: lines.NewWriter(out, nil), field: jsontext.RecordField(schema, scalar)}
 	if scalar {
-		w.field = schema.Field(0)
 		value := jsontext.Compile(w.field)
 		w.reset, w.record = func(columns []arrow.Array) { value.Reset(columns[0]) }, value.Append
 	} else {
-		w.field.Type = arrow.StructOf(schema.Fields()...)
 		object := jsontext.NewObject(schema.Fields())
 		w.reset, w.record = object.Reset, object.Append
 	}

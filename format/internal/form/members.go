@@ -19,25 +19,11 @@ func SetMembers(out *Sink, options []sink.Option) {
 		for _, f := range fields {
 			paths = append(paths, prefix+f.Name)
 			omits = omits || jsontext.Marked(f, convert.Omittable)
-			walk(prefix+f.Name+".", membersOf(f))
+			walk(prefix+f.Name+".", jsontext.MembersOf(f))
 		}
 	}
 	walk("", out.Codec.Schema().Fields())
 	if to := sink.Apply(*out, options...).Location; omits || to.Mode == plan.Append || to.CopyOf != "" {
 		out.Location.Members = paths
 	}
-}
-
-// membersOf returns the fields of the structs in a column, also within lists.
-func membersOf(f arrow.Field) []arrow.Field {
-	if inner, ok := jsontext.Boxed(f); ok {
-		return membersOf(inner)
-	}
-	if list, ok := f.Type.(arrow.ListLikeType); ok {
-		return membersOf(list.ElemField())
-	}
-	if object, ok := f.Type.(*arrow.StructType); ok && !jsontext.IsTime(object) {
-		return object.Fields()
-	}
-	return nil
 }

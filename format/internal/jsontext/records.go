@@ -26,13 +26,15 @@ type Addition struct {
 
 // NewRecords returns an empty collection of objects, or of the bare values of the one column if scalar is set.
 func NewRecords(schema *arrow.Schema, scalar bool, reserve Reserve) *Records {
-	r := &Records{schema: schema, scalar: scalar}
+	return &Records{schema: schema, scalar: scalar, record: columnOf(RecordField(schema, scalar), reserve)}
+}
+
+// RecordField returns the column that holds whole records.
+func RecordField(schema *arrow.Schema, scalar bool) arrow.Field {
 	if scalar {
-		r.record = columnOf(schema.Field(0), reserve)
-	} else {
-		r.record = newMembers(arrow.StructOf(schema.Fields()...), reserve)
+		return schema.Field(0)
 	}
-	return r
+	return arrow.Field{Type: arrow.StructOf(schema.Fields()...)}
 }
 
 // SetMissing sets the value that a directory gives a field if a record lacks it, as JSON. Nil means that it has none. The records must be objects.
