@@ -6,7 +6,6 @@ import (
 	"errors"
 	"reflect"
 	"slices"
-	"strconv"
 	"strings"
 	"unsafe"
 
@@ -84,24 +83,10 @@ func (f jsonForm) MapKey(t reflect.Type) *convert.Conversion {
 	case isString:
 		return convert.To(func(p unsafe.Pointer) (string, error) { return *(*string)(p), nil },
 			func(name string, p unsafe.Pointer) error { *(*string)(p) = name; return nil })
-	case zero.CanInt():
-		return convert.To(func(p unsafe.Pointer) (string, error) {
-			return strconv.FormatInt(reflect.NewAt(t, p).Elem().Int(), 10), nil
-		},
-			func(name string, p unsafe.Pointer) error {
-				n, err := strconv.ParseInt(name, 10, t.Bits())
-				reflect.NewAt(t, p).Elem().SetInt(n)
-				return err
-			})
-	case zero.CanUint():
-		return convert.To(func(p unsafe.Pointer) (string, error) {
-			return strconv.FormatUint(reflect.NewAt(t, p).Elem().Uint(), 10), nil
-		},
-			func(name string, p unsafe.Pointer) error {
-				n, err := strconv.ParseUint(name, 10, t.Bits())
-				reflect.NewAt(t, p).Elem().SetUint(n)
-				return err
-			})
+	case zero.CanInt(), zero.CanUint():
+		return convert.To(
+			func(p unsafe.Pointer) (string, error) { return convert.NumberText(reflect.NewAt(t, p).Elem()), nil },
+			func(name string, p unsafe.Pointer) error { return convert.SetNumber(reflect.NewAt(t, p).Elem(), name) })
 	}
 	return nil
 }

@@ -77,7 +77,7 @@ func appendDynamic(dst []byte, value any, ranked bool, depth int) (_ []byte, err
 		return appendText(append(dst, tagString), v), nil
 	case json.Number, float64, float32, int, int8, int16, int32, int64, uint, uint8, uint16, uint32, uint64:
 		number := reflect.ValueOf(v)
-		text := numberText(number)
+		text := NumberText(number)
 		if dst = append(dst, tagNumber); ranked {
 			dst = appendRank(dst, []byte(text))
 		}
@@ -132,7 +132,8 @@ func SortedNames(object map[string]any) []string {
 	return names
 }
 
-func numberText(v reflect.Value) string {
+// NumberText returns the text of an integer, a float or a json.Number.
+func NumberText(v reflect.Value) string {
 	switch {
 	case v.CanInt():
 		return strconv.FormatInt(v.Int(), 10)
@@ -143,6 +144,23 @@ func numberText(v reflect.Value) string {
 	default:
 		return v.String()
 	}
+}
+
+// SetNumber is the inverse of NumberText. It fails if the number does not fit.
+func SetNumber(v reflect.Value, text string) error {
+	switch {
+	case v.CanInt():
+		n, err := strconv.ParseInt(text, 10, v.Type().Bits())
+		v.SetInt(n)
+		return err
+	case v.CanUint():
+		n, err := strconv.ParseUint(text, 10, v.Type().Bits())
+		v.SetUint(n)
+		return err
+	}
+	f, err := strconv.ParseFloat(text, 64)
+	v.SetFloat(f)
+	return err
 }
 
 // appendText appends a text so that bytes compare as texts do: a zero byte becomes 0x00 0xff, and 0x00 0x01 is the end.
@@ -261,22 +279,14 @@ func (d *dynamicDecoder) number() any {
 	if kind == reflect.String {
 		return json.Number(text)
 	}
-	var value any
-	var err error
-	zero := reflect.ValueOf(numberTypes[kind])
-	switch {
-	case zero.CanInt():
-		value, err = strconv.ParseInt(text, 10, 64)
-	case zero.CanUint():
-		value, err = strconv.ParseUint(text, 10, 64)
-	case zero.CanFloat():
-		value, err = strconv.ParseFloat(text, 64)
-	}
-	if value == nil || err != nil {
+	zero, ok := numberTypes[kind]
+	if !ok {
 		d.failed = true
 		return nil
 	}
-	return reflect.ValueOf(value).Convert(zero.Type()).Interface()
+	v := reflect.New(reflect.TypeOf(zero)).Elem()
+	d.failed = d.failed || SetNumber(v, text) != nil
+	return v.Interface()
 }
 
 // dynamicSize estimates the memory of a value in an interface.
