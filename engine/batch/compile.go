@@ -107,6 +107,9 @@ func hasColumns(t reflect.Type, form convert.Form) bool {
 // column compiles one value.
 func (c *compiler) column(t reflect.Type, form convert.Form) (column, error) {
 	if converted, as := form.Conversion(t); converted != nil {
+		if converted.Refusal != "" {
+			return nil, c.refuse(t, converted.Refusal)
+		}
 		return c.within(t, func() (column, error) {
 			value, err := c.column(converted.As, as)
 			return c.converted(t, converted, value), err

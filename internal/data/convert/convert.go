@@ -24,7 +24,12 @@ type Conversion struct {
 	Size func(value unsafe.Pointer) int64
 	// Clone replaces what a value points to by copies. It may be nil.
 	Clone func(value unsafe.Pointer)
+	// Refusal, if not empty, says why a Form can't store the type. It continues "has type T, which".
+	Refusal string
 }
+
+// Refuse returns the conversion of a type that a Form can't store.
+func Refuse(why string) *Conversion { return &Conversion{As: reflect.TypeFor[string](), Refusal: why} }
 
 // To returns the conversion to S.
 func To[S any](encode func(value unsafe.Pointer) (S, error), decode func(stored S, value unsafe.Pointer) error) *Conversion {
