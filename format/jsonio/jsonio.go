@@ -1,6 +1,7 @@
 package jsonio
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"reflect"
@@ -74,7 +75,7 @@ func newSource(typ reflect.Type, patterns []string, set []Option) forms.Source {
 		Verify:  input.Verify,
 		Options: fmt.Sprintf("%q %t", o.path, natural),
 		Advice:  advice,
-		Err:     wrong,
+		Err:     cmp.Or(forms.Mistake(typ, err), wrong),
 		Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 			if err != nil {
 				return nil, err

@@ -65,6 +65,7 @@ func Write(t reflect.Type, out *Sink, options []sink.Option) (_ *batch.RowCodec,
 	if err == nil && !out.Location.Table {
 		SetMembers(out, options)
 	}
+	out.Err = errors.Join(out.Err, Mistake(t, err))
 	return out.Codec, err
 }
 
@@ -76,6 +77,16 @@ func ReadJSON(t reflect.Type, natural bool) (*batch.RowCodec, error) {
 // WriteJSON returns the codec with which JSON is written. It has the columns that by names for directories.
 func WriteJSON(t reflect.Type, options []sink.Option, by []string) (*batch.RowCodec, error) {
 	return codecOf(t, jsonForm{natural: isNatural(options), writing: true}, by)
+}
+
+// Mistake returns the error of a form's codec, unless From and To report it because no form has the type.
+func Mistake(t reflect.Type, err error) error {
+	if err != nil {
+		if _, plain := batch.RowCodecOf(t); plain != nil {
+			return nil
+		}
+	}
+	return err
 }
 
 func isNatural(options []sink.Option) bool { return sink.Has("", "sink.Natural()", options...) }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -19,12 +20,18 @@ type jsonForm struct {
 	natural bool
 	tagged  bool // an enclosing struct has json tags
 	current bool // a value can't have the old form, unless it is under a Go name: see unmarshaler
+	// namesOnly says that no value is read in this form, so no tag is refused.
+	namesOnly bool
+	refused   string // the option in the tag of the current field that Fletch lacks
 }
 
 func (f jsonForm) Conversion(t reflect.Type) (*convert.Conversion, convert.Form) {
 	stored := jsonForm{writing: f.writing, natural: true, current: true}
 	value, text := convert.JSONOf(t), convert.TextOf(t)
 	switch {
+	case f.refused != "":
+		return convert.Refuse(fmt.Sprintf("has the json option %s; Fletch lacks it, so remove it, "+
+			"or give the enclosing struct the methods MarshalJSON and UnmarshalJSON", f.refused)), f
 	case convert.Registered(t) != nil:
 		return convert.Registered(t), stored
 	case convert.IsMessage(t):
@@ -150,6 +157,9 @@ func (f jsonForm) member(t reflect.Type, field jsonField) convert.Member {
 	} else if !field.indirect && !showsAbsence(field.typ) {
 		marks[convert.ZeroIfAbsent] = convert.Required
 	}
+	if at := slices.IndexFunc(field.options, f.refuses); at >= 0 {
+		f.refused = field.options[at]
+	}
 	m := convert.Member{Name: field.name, Index: field.index, Form: f.of(field.typ), Marks: marks}
 	switch {
 	case f.writing && (empty || zero):
@@ -160,6 +170,12 @@ func (f jsonForm) member(t reflect.Type, field jsonField) convert.Member {
 		m.Omit, marks[convert.Embedded] = never, ""
 	}
 	return m
+}
+
+// refuses reports whether encoding/json would give other values than Fletch because of an option, or an error.
+func (f jsonForm) refuses(option string) bool {
+	matters := option == "embed" || strings.HasPrefix(option, "format:") || option == "case:strict" && !f.writing
+	return matters && convert.HasJSONv2() && !f.namesOnly
 }
 
 // showsAbsence reports whether the zero value of a type means that there is no value.

@@ -6,9 +6,15 @@ import (
 	"encoding/json"
 	"encoding/json/jsontext"
 	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
 	"testing"
 
+	"fletch/engine"
+	"fletch/format/jsonio"
 	"fletch/format/sink"
+	"fletch/local"
 )
 
 type (
@@ -86,4 +92,60 @@ func TestStreamingMethodsWrite(t *testing.T) {
 
 func TestStreamingMethodsRead(t *testing.T) {
 	expect(t, `{"Group":1,"V":[12,0.5]}`, holder[[]euros]{1, []euros{1200, 50}})
+}
+
+// loose reads itself, so the options of its tags are those of encoding/json.
+type loose struct {
+	Day  int            `json:"day"`
+	Rest map[string]int `json:",embed"`
+}
+
+func (l *loose) UnmarshalJSON(text []byte) error {
+	type plain loose
+	return json.Unmarshal(text, (*plain)(l))
+}
+
+func (l loose) MarshalJSON() ([]byte, error) {
+	type plain loose
+	return json.Marshal(plain(l))
+}
+
+func TestNewTagOptions(t *testing.T) {
+	type rest struct {
+		Rest map[string]int `json:",embed"`
+	}
+	type strict struct {
+		N int `json:"n,case:strict"`
+	}
+	type formatted struct {
+		B []byte `json:"b,format:hex"`
+	}
+	refused[holder[[]rest]](t, "", "json option embed")
+	refused[strict](t, `{"N":1}`, "json option case:strict")
+	refused[*formatted](t, `{"b":"abcd"}`, "json option format:hex")
+	err := runJob(t, local.Config{}, func(job *engine.Job) {
+		jsonio.Write(engine.FromSlice(job, []rest{{}}), filepath.Join(t.TempDir(), "out"))
+	})
+	if !strings.Contains(fmt.Sprint(err), "MarshalJSON") {
+		t.Errorf("error %v, want one that names the method", err)
+	}
+
+	advised := []loose{{1, map[string]int{"a": 2}}}
+	expectIn(t, files(t, "day=1/part.json", `{"a":2}`), advised)
+	if got := content(t, written(t, advised)); got != `{"day":1,"a":2}`+"\n" {
+		t.Error(got)
+	}
+
+	type ignored struct {
+		Base `json:",embed"`
+		A    map[string]int `json:",inline"`
+		B    map[string]int `json:",unknown"`
+		C    int            `json:"c_d,case:ignore"`
+		D    int            `json:"'a,b'"`
+		E    strict
+	}
+	row := ignored{Base{1}, map[string]int{"a": 2}, map[string]int{"b": 3}, 4, 5, strict{6}}
+	if got := content(t, written(t, []ignored{row})); got != toJSON(row)+"\n" {
+		t.Errorf("got %s, want %s", got, toJSON(row))
+	}
 }

@@ -58,7 +58,7 @@ func Shape(t reflect.Type) (members []arrow.Field, array bool) {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
-	if codec, err := batch.RowCodecIn(t, structure{typ: t}); err == nil && isStruct(t) {
+	if codec, err := batch.RowCodecIn(t, structure{jsonForm{namesOnly: true}, t}); err == nil && isStruct(t) {
 		members = codec.Schema().Fields()
 	}
 	zero, _ := marshal(reflect.New(t))

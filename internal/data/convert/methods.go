@@ -40,6 +40,9 @@ func TextOf(t reflect.Type) Encoding {
 // The interfaces of the streaming methods. They are nil unless encoding/json calls them, as it does since Go 1.27.
 var marshalerTo, unmarshalerFrom reflect.Type
 
+// HasJSONv2 reports whether encoding/json has the methods and tag options of Go 1.27.
+func HasJSONv2() bool { return marshalerTo != nil }
+
 // JSONOf returns the JSON methods of a type. The JSON is validated and compacted, so it fits on one line.
 func JSONOf(t reflect.Type) Encoding {
 	e := encodingOf(t, func(m json.Marshaler) ([]byte, error) {
