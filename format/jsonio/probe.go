@@ -19,37 +19,29 @@ func (o *options) Open(r *probe.Request) (engine.Reader, error) {
 // comes before the error, and rest begins there.
 func (*options) Parse(text []byte, depth int) (v probe.Value, rest []byte, valid bool) {
 	t := &jsontext.Text{Bytes: append(text[:len(text):len(text)], '\n')}
-	v, end, valid := parseValue(t, t.Space(0), depth)
-	return v, text[min(t.Space(end), len(text)):], valid
+	v, end, err := parseValue(t, t.Space(0), depth)
+	return v, text[min(t.Space(end), len(text)):], err == nil
 }
 
-func parseValue(t *jsontext.Text, start, depth int) (v probe.Value, end int, valid bool) {
+func parseValue(t *jsontext.Text, start, depth int) (v probe.Value, end int, err error) {
 	open := t.Bytes[start]
 	if open != '{' && open != '[' || depth == 0 {
 		end, err := t.Skip(start)
-		return probe.Value{Text: t.Bytes[start:max(end, start+1)]}, end, err == nil
+		return probe.Value{Text: t.Bytes[start:max(end, start+1)]}, end, err
 	}
-	for end, valid = t.Space(start+1), true; valid && t.Bytes[end] != open+2; { // the closing bracket, as in jsontext
-		var name string
+	end, err = t.Items(start, func(at int) (_ int, err error) {
+		var key []byte
 		if open == '{' {
-			key, value, err := t.Key(end)
-			if name, end, valid = string(key), value, err == nil; !valid {
-				break
+			if key, at, err = t.Key(at); err != nil {
+				return at, err
 			}
 		}
-		var inner probe.Value
-		inner, end, valid = parseValue(t, end, depth-1)
+		name := string(key)
+		inner, end, err := parseValue(t, at, depth-1)
 		inner.Name = name
 		v.Inner = append(v.Inner, inner)
-		if end = t.Space(end); valid && t.Bytes[end] == ',' {
-			end = t.Space(end + 1)
-		} else {
-			valid = valid && t.Bytes[end] == open+2
-		}
-	}
-	if valid {
-		end++
-	}
+		return end, err
+	})
 	v.Text = t.Bytes[start:end]
-	return v, end, valid
+	return v, end, err
 }

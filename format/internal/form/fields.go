@@ -25,13 +25,8 @@ type jsonField struct {
 	hidden bool
 }
 
-// jsonFields returns the fields of a struct by the rules of encoding/json, in their order.
-func jsonFields(t reflect.Type) []jsonField {
-	return slices.DeleteFunc(allFields(t), func(f jsonField) bool { return f.hidden })
-}
-
-// allFields also returns the hidden ones. Of several with one name, the least deeply embedded one wins, then one that a tag names. If that
-// leaves several, none does.
+// allFields returns the fields of a struct by the rules of encoding/json, in their order. Of several with one name, the
+// least deeply embedded one wins, then one that a tag names. If that leaves several, all are hidden.
 func allFields(t reflect.Type) []jsonField {
 	all := appendFields(nil, t, jsonField{})
 	for i, f := range all {

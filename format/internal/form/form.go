@@ -81,10 +81,8 @@ func WriteJSON(t reflect.Type, options []sink.Option, by []string) (*batch.RowCo
 
 // Mistake returns the error of a form's codec, unless From and To report it because no form has the type.
 func Mistake(t reflect.Type, err error) error {
-	if err != nil {
-		if _, plain := batch.RowCodecOf(t); plain != nil {
-			return nil
-		}
+	if _, plain := batch.RowCodecOf(t); plain != nil {
+		return nil
 	}
 	return err
 }
@@ -130,8 +128,10 @@ func (f columns) Members(t reflect.Type) (members []convert.Member, ok bool) {
 	if !f.natural {
 		return nil, false
 	}
-	for _, field := range jsonFields(t) {
-		members = append(members, convert.Member{Name: field.name, Index: field.index, Form: f})
+	for _, field := range allFields(t) {
+		if !field.hidden {
+			members = append(members, convert.Member{Name: field.name, Index: field.index, Form: f})
+		}
 	}
 	if len(members) == 1 {
 		members[0].Marks = map[string]string{convert.Field: ""}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"pgregory.net/rapid"
 
@@ -30,8 +31,8 @@ func writeRows(f convert.Form, rows reflect.Value) (lines []string, err error) {
 	if err := b.Append(rows.UnsafePointer(), rows.Len()); err != nil {
 		return nil, err
 	}
-	object := jsontext.NewObject(codec.Schema().Fields())
-	object.Reset(b.Record().Columns())
+	object := jsontext.Compile(jsontext.RecordField(codec.Schema(), false))
+	object.Reset(array.RecordToStructArray(b.Record()))
 	for i := range rows.Len() {
 		line, err := object.Append(nil, i)
 		if err != nil {

@@ -110,30 +110,27 @@ func (c *elements) read(t *Text, at int) (next int, err error) {
 // readObject reads the members of an object as keys with values.
 func (c *elements) readObject(t *Text, at int) (next int, err error) {
 	key, value := &c.pairs.fields[0], &c.pairs.fields[1]
-	if next = t.Space(at + 1); t.Bytes[next] == '}' {
-		return next + 1, c.end()
-	}
-	key.seen = max(key.seen, 1) // for Records.Seen
-	value.seen = max(value.seen, 1)
-	n := 0
-	for more := true; more; n++ {
-		name := next
-		if _, next, err = t.Key(name); err != nil {
-			return at, err
+	next, err = t.Items(at, func(name int) (int, error) {
+		key.seen = max(key.seen, 1) // for Records.Seen
+		value.seen = max(value.seen, 1)
+		_, next, err := t.Key(name)
+		if err != nil {
+			return name, err
 		}
 		if _, err = key.read(t, name); err == nil {
 			next, err = value.read(t, next)
 		}
 		if err != nil {
 			end, _, _ := t.quoted(name)
-			return at, within(t.excerpt(name+1, end), err)
+			return name, within(t.excerpt(name+1, end), err)
 		}
 		c.pairs.rows++
-		if next, more, err = t.after(next, '}'); err != nil {
-			return at, err
-		}
+		c.count++
+		return next, nil
+	})
+	if err != nil {
+		return at, err
 	}
-	c.count += n
 	return next, c.end()
 }
 

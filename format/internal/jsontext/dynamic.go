@@ -38,8 +38,10 @@ func (t *Text) value(at, depth int) (value any, next int, err error) {
 	switch c := t.Bytes[at]; {
 	case c == '"':
 		return t.view(at)
-	case depth < maxDepth && (c == '[' || c == '{'):
-		return t.container(at, depth)
+	case c == '[' && depth < convert.MaxDepth:
+		return t.array(at, depth)
+	case c == '{' && depth < convert.MaxDepth:
+		return t.object(at, depth)
 	}
 	if next, err = t.skip(at, depth); err != nil {
 		return nil, at, err
@@ -66,44 +68,29 @@ func (t *Text) view(at int) (s string, next int, err error) {
 	return string(text), next, err
 }
 
-func (t *Text) container(at, depth int) (value any, next int, err error) {
-	end := t.Bytes[at] + 2 // as in skipNested
-	array, object := []any{}, map[string]any(nil)
-	if end == '}' {
-		object = map[string]any{}
-	}
-	next = t.Space(at + 1)
-	more := t.Bytes[next] != end
-	if !more {
-		next++
-	}
-	for more {
-		key := next
-		if object != nil {
-			if _, next, err = t.Key(key); err != nil {
-				return nil, at, err
-			}
+func (t *Text) array(at, depth int) (elements []any, next int, err error) {
+	elements = []any{}
+	next, err = t.Items(at, func(element int) (int, error) {
+		value, end, err := t.value(element, depth+1)
+		elements = append(elements, value)
+		return end, err
+	})
+	return elements, next, err
+}
+
+func (t *Text) object(at, depth int) (members map[string]any, next int, err error) {
+	members = map[string]any{}
+	next, err = t.Items(at, func(member int) (int, error) {
+		_, start, err := t.Key(member)
+		if err != nil {
+			return start, err
 		}
-		if value, next, err = t.value(next, depth+1); err != nil {
-			return nil, at, err
-		}
-		if object == nil {
-			array = append(array, value)
-		} else {
-			name, _, err := t.view(key)
-			if err != nil {
-				return nil, at, err
-			}
-			object[name] = value
-		}
-		if next, more, err = t.after(next, end); err != nil {
-			return nil, at, err
-		}
-	}
-	if object == nil {
-		return array, next, nil
-	}
-	return object, next, nil
+		name, _, invalid := t.view(member)
+		value, end, err := t.value(start, depth+1)
+		members[name] = value
+		return end, cmp.Or(err, invalid)
+	})
+	return members, next, err
 }
 
 // IsNumber reports whether a text is a JSON number.
@@ -118,7 +105,7 @@ func IsNumber(text string) bool {
 func AppendValue(dst []byte, value any) ([]byte, error) { return appendValue(dst, value, 0) }
 
 func appendValue(dst []byte, value any, depth int) (_ []byte, err error) {
-	if depth > maxDepth {
+	if depth > convert.MaxDepth {
 		return nil, convert.ErrTooDeep
 	}
 	switch v := value.(type) {

@@ -1,5 +1,5 @@
 // Package jsontext writes Arrow values as JSON text and reads them back, for the formats that contain such text. It
-// knows only the columns that records of Go types have (see engine/batch). Compile and Object write; Records and Parser
+// knows only the columns that records of Go types have (see engine/batch). Compile writes; Records and Parser
 // read, straight into the buffers of columns. A new type of columns has one case in compile and one in valuesOf.
 //
 //	bool, numbers      JSON's own; a float that is NaN or infinite is an error, because JSON has no such numbers
@@ -99,7 +99,7 @@ func compile(f arrow.Field) Encoder {
 		if inner, ok := Boxed(f); ok {
 			return &boxed{Compile(inner)}
 		}
-		return &object{Object: NewObject(t.Fields()), name: f.Name, columns: make([]arrow.Array, t.NumFields())}
+		return newObject(f.Name, t.Fields())
 	}
 	panic(fmt.Sprintf("jsontext: column %s has type %s, which no record has", f.Name, f.Type))
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"go.uber.org/goleak"
 	"pgregory.net/rapid"
@@ -112,7 +113,7 @@ func TestLikeEncodingJSON(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	object := NewObject(codec.Schema().Fields())
+	object := Compile(RecordField(codec.Schema(), false))
 	rapid.Check(t, func(rt *rapid.T) {
 		rows := rapid.SliceOfN(rapid.Custom(drawEverything), 1, 5).Draw(rt, "rows")
 		b := codec.NewBuilder(memory.DefaultAllocator)
@@ -124,7 +125,7 @@ func TestLikeEncodingJSON(t *testing.T) {
 		first := rapid.IntRange(0, len(rows)-1).Draw(rt, "first")
 		rec := whole.NewSlice(int64(first), int64(len(rows)))
 		defer rec.Release()
-		object.Reset(rec.Columns())
+		object.Reset(array.RecordToStructArray(rec))
 		for i, row := range rows[first:] {
 			got, err := object.Append(nil, i)
 			if err != nil {

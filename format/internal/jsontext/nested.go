@@ -96,8 +96,9 @@ func (e *list) Append(dst []byte, row int) ([]byte, error) {
 	return append(dst, e.end), nil
 }
 
-// Object writes rows as objects with one member for each column.
-type Object struct {
+// object writes structs, with one member for each field.
+type object struct {
+	name    string   // of the column; empty for whole records
 	keys    [][]byte // with the punctuation around them: ,"a":
 	members []Encoder
 	// omitted has the column of each member that is left out where that is null. It is nil if no member can be.
@@ -105,9 +106,8 @@ type Object struct {
 	omittable []int
 }
 
-// NewObject returns the writer of a batch's rows.
-func NewObject(fields []arrow.Field) *Object {
-	o := &Object{}
+func newObject(name string, fields []arrow.Field) *object {
+	o := &object{name: name}
 	for i, f := range fields {
 		if Marked(f, convert.Omittable) {
 			o.omitted, o.omittable = make([]arrow.Array, len(fields)), append(o.omittable, i)
@@ -118,20 +118,19 @@ func NewObject(fields []arrow.Field) *Object {
 	return o
 }
 
-// Reset sets the columns of the next batch.
-func (o *Object) Reset(columns []arrow.Array) {
+func (o *object) Reset(c arrow.Array) {
+	s := c.(*array.Struct)
 	for i, m := range o.members {
-		m.Reset(columns[i])
+		m.Reset(s.Field(i)) // Field returns only the struct's rows
 	}
 	for _, i := range o.omittable {
-		if o.omitted[i] = nil; columns[i].NullN() > 0 {
-			o.omitted[i] = columns[i]
+		if o.omitted[i] = nil; s.Field(i).NullN() > 0 {
+			o.omitted[i] = s.Field(i)
 		}
 	}
 }
 
-// Append appends a row to dst.
-func (o *Object) Append(dst []byte, row int) (_ []byte, err error) {
+func (o *object) Append(dst []byte, row int) (_ []byte, err error) {
 	start := len(dst)
 	for i, m := range o.members {
 		if o.omitted != nil && o.omitted[i] != nil && o.omitted[i].IsNull(row) {
@@ -139,6 +138,9 @@ func (o *Object) Append(dst []byte, row int) (_ []byte, err error) {
 		}
 		dst = append(dst, o.keys[i]...)
 		if dst, err = m.Append(dst, row); err != nil {
+			if o.name != "" {
+				err = fmt.Errorf("column %s: %w", o.name, err)
+			}
 			return dst, err
 		}
 	}
@@ -147,27 +149,4 @@ func (o *Object) Append(dst []byte, row int) (_ []byte, err error) {
 	}
 	dst[start] = '{' // in place of the first comma
 	return append(dst, '}'), nil
-}
-
-// object writes a column of structs.
-type object struct {
-	*Object
-	name    string
-	columns []arrow.Array
-}
-
-func (e *object) Reset(c arrow.Array) {
-	s := c.(*array.Struct)
-	for i := range e.columns {
-		e.columns[i] = s.Field(i) // Field returns only the struct's rows
-	}
-	e.Object.Reset(e.columns)
-}
-
-func (e *object) Append(dst []byte, row int) ([]byte, error) {
-	dst, err := e.Object.Append(dst, row)
-	if err != nil {
-		err = fmt.Errorf("column %s: %w", e.name, err)
-	}
-	return dst, err
 }

@@ -107,20 +107,3 @@ func (r *Records) Take() arrow.Record {
 	}
 	return array.RecordFromStructArray(values.(*array.Struct), r.schema)
 }
-
-// members calls read for each member of the object at an offset, and returns where the object ends. read returns where the value ends.
-func (t *Text) members(at int, read func(name []byte, value int) (int, error)) (next int, err error) {
-	if next = t.Space(at + 1); t.Bytes[next] == '}' {
-		return next + 1, nil
-	}
-	for more := true; more && err == nil; {
-		var name []byte
-		if name, next, err = t.Key(next); err == nil {
-			next, err = read(name, next)
-		}
-		if err == nil {
-			next, more, err = t.after(next, '}')
-		}
-	}
-	return next, err
-}

@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"fletch/engine/batch"
+	"fletch/internal/data/convert"
 )
 
 // read returns the record in text.
@@ -177,7 +178,7 @@ func TestDepth(t *testing.T) {
 	nested := func(n int) string {
 		return `{"x":` + string(bytes.Repeat([]byte("["), n)) + string(bytes.Repeat([]byte("]"), n)) + `}`
 	}
-	if _, err := read[struct{}](t, nested(maxDepth-1)); err != nil {
+	if _, err := read[struct{}](t, nested(convert.MaxDepth-1)); err != nil {
 		t.Error(err)
 	}
 	if _, err := read[struct{}](t, nested(1_000_000)); err == nil || !strings.Contains(err.Error(), "too many arrays") {

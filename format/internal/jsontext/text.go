@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"math/bits"
 	"slices"
+
+	"fletch/internal/data/convert"
 )
 
 // Text is JSON that is being read.
@@ -19,9 +21,6 @@ type Text struct {
 	inDirectory bool   // the text is from the name of a directory
 	inField     bool   // the text is a part of another format, whose strings may have any bytes
 }
-
-// maxDepth is how many arrays and objects may be within each other, as in encoding/json.
-const maxDepth = 10_000
 
 // Eight bytes are read as a little-endian number, so its lowest byte is the first one.
 const (
@@ -221,7 +220,7 @@ func (t *Text) skip(at, depth int) (next int, err error) {
 		}
 		return end + 1, nil
 	case '{', '[':
-		if depth == maxDepth {
+		if depth == convert.MaxDepth {
 			return at, t.Invalid(at, "there are too many arrays and objects within each other")
 		}
 		return t.skipNested(at, depth)
@@ -260,6 +259,32 @@ func (t *Text) skipNested(at, depth int) (next int, err error) {
 			return at, err
 		}
 	}
+}
+
+// Items calls read for each element of the array at an offset, or each member of the object, and returns where that
+// ends. read returns where the item ends.
+func (t *Text) Items(at int, read func(item int) (int, error)) (next int, err error) {
+	end := t.Bytes[at] + 2 // as in skipNested
+	if next = t.Space(at + 1); t.Bytes[next] == end {
+		return next + 1, nil
+	}
+	for more := true; more && err == nil; {
+		if next, err = read(next); err == nil {
+			next, more, err = t.after(next, end)
+		}
+	}
+	return next, err
+}
+
+// members is Items for an object, with the name of each member and the offset of its value.
+func (t *Text) members(at int, read func(name []byte, value int) (int, error)) (next int, err error) {
+	return t.Items(at, func(member int) (int, error) {
+		name, value, err := t.Key(member)
+		if err != nil {
+			return value, err
+		}
+		return read(name, value)
+	})
 }
 
 // Key returns the name of the member at an offset, and where its value begins. The name is valid until the next call.

@@ -3,6 +3,7 @@ package jsontext
 import (
 	"encoding/base64"
 	"math/bits"
+	"strings"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -91,14 +92,11 @@ func IsDigest(text []byte) bool {
 	}
 	seen := uint16(0)
 	for _, c := range text {
-		switch {
-		case '0' <= c && c <= '9':
-			seen |= 1 << (c - '0')
-		case 'a' <= c && c <= 'f':
-			seen |= 1 << (c - 'a' + 10)
-		default:
+		digit := strings.IndexByte(hexDigits, c)
+		if digit < 0 {
 			return false
 		}
+		seen |= 1 << digit
 	}
 	return bits.OnesCount16(seen) > 8
 }
