@@ -10,6 +10,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/plan"
 	"fletch/format/internal/arrowconv"
+	"fletch/format/internal/cast"
 	"fletch/format/internal/input"
 	"fletch/internal/data/arrowmeta"
 	"fletch/internal/probe"
@@ -89,7 +90,7 @@ func (c *column) described(hasNulls func(*column) bool) *probe.Column {
 		d.Stored, d.Optional = "dictionary of "+d.Stored, d.Optional || hasNulls(c)
 		return d
 	}
-	natural := probe.Type(arrowconv.StoredType(c.Type).Natural())
+	natural := probe.Type(cast.TypeOf(c.Type).Natural())
 	d := &probe.Column{Name: c.Name, Type: cmp.Or(goTypes[c.Type.ID()], natural), Optional: hasNulls(c), Stored: c.Type.Name()}
 	if _, ok := c.Type.(*arrowconv.Unsupported); ok {
 		d.Type = ""

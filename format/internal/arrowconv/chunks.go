@@ -25,7 +25,7 @@ func (c *converter) chunks(a arrow.Array, conversion cast.Conversion, name strin
 	return func(yield func([]int, *flat.Values) bool) {
 		dictionary, coded := a.(*array.Dictionary)
 		texts, plain := a.(*array.String)
-		stored, converted := flat.NewValues(StoredType(a.DataType()).Width), flat.NewValues(conversion.Width)
+		stored, converted := flat.NewValues(cast.TypeOf(a.DataType()).Width), flat.NewValues(conversion.Width)
 		rows, entries := make([]int, 0, min(a.Len(), chunkValues)), []int(nil)
 		bad := func(i int, why string) { c.reportBad(name, rows[i], "it "+why) }
 		for next, n := 0, a.Len(); next < n; {
@@ -88,7 +88,7 @@ func load(dst *flat.Values, a arrow.Array, at []int) {
 func loadTimes(dst *flat.Values, a *array.Struct, at []int) {
 	seconds, nanos := flat.NewValues(8), a.Field(1).(*array.Int32)
 	load(seconds, a.Field(0), at)
-	times, _ := cast.Find(StoredType(a.Field(0).DataType()), a.DataType())
+	times, _ := cast.Find(cast.TypeOf(a.Field(0).DataType()), a.DataType())
 	times.Convert(dst, seconds, nil)
 	instants := zerocopy.Slice[cast.Instant](dst.Fixed)
 	for i, v := range instants {

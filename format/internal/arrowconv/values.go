@@ -24,12 +24,13 @@ func (c *converter) values(a arrow.Array, t arrow.DataType, name string, absent 
 	case arrow.ListLikeType:
 		return c.lists(a, t, name, absent)
 	case *arrow.StructType:
-		if s, ok := a.(*array.Struct); ok && !jsontext.IsTime(t) && !isUnsupported(a) {
+		_, unsupported := a.DataType().(*Unsupported)
+		if s, ok := a.(*array.Struct); ok && !jsontext.IsTime(t) && !unsupported {
 			children, err := c.members(s, t.Fields(), name+".", absent)
 			return nil, children, err
 		}
 	}
-	from := StoredType(a.DataType())
+	from := cast.TypeOf(a.DataType())
 	conversion, ok := cast.Find(from, t)
 	switch _, coded := a.(*array.Dictionary); {
 	case !ok:
@@ -54,11 +55,6 @@ func (c *converter) values(a arrow.Array, t arrow.DataType, name string, absent 
 		}
 	}
 	return []*memory.Buffer{buffer}, nil, nil
-}
-
-func isUnsupported(a arrow.Array) bool {
-	_, ok := a.DataType().(*Unsupported)
-	return ok
 }
 
 // typeError returns the error for a column of which no value fits a type.

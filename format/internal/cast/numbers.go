@@ -51,20 +51,9 @@ func widened(from Type) (Conversion, Type) {
 	return c, from
 }
 
-// numberType returns the type of a field's integers or floats.
-func numberType(t arrow.FixedWidthDataType) Type {
-	kind := Int
-	if arrow.IsFloating(t.ID()) {
-		kind = Float
-	} else if arrow.IsUnsignedInteger(t.ID()) {
-		kind = Uint
-	}
-	return Type{Kind: kind, Width: t.Bytes(), Bits: t.BitWidth()}
-}
-
 // into converts numbers of any type to integers or floats. It returns the zero Conversion if the column has no numbers.
 func into[D exact.Number](from Type, to arrow.FixedWidthDataType) Conversion {
-	if field := numberType(to); from.Kind == field.Kind && from.Width == field.Width {
+	if field := TypeOf(to); from.Kind == field.Kind && from.Width == field.Width {
 		return Conversion{Width: field.Width}
 	}
 	switch widen, from := widened(from); {
@@ -91,7 +80,7 @@ func between[S, D exact.Number](from Type, to arrow.FixedWidthDataType) Conversi
 	if _, equal := any(S(0)).(D); equal {
 		return Conversion{Width: to.Bytes()}
 	}
-	if from.within(numberType(to)) {
+	if from.within(TypeOf(to)) {
 		return unchecked[S, D](to.Bytes())
 	}
 	return Conversion{Width: to.Bytes(), Convert: func(dst, src *flat.Values, bad func(int, string)) {
@@ -129,21 +118,17 @@ func unchecked[S, D exact.Number](width int) Conversion {
 
 // intoDecimals is into for decimals.
 func intoDecimals(from Type, to *arrow.Decimal128Type) Conversion {
-	switch widen, from := widened(from); {
+	switch {
 	case from.Kind == Decimal || from.Kind == BigEndianDecimal:
 		return rescale(from, to)
-	case from.Kind == Float && from.Width == 4:
-		return widen.Then(numbersToDecimals[float32](from, to))
+	case from.Kind == Float && from.Width < 8: // as a float64, it would count as a longer decimal
+		return into[float32](from, &arrow.Float32Type{}).Then(numbersToDecimals[float32](from, to))
 	case from.Kind == Float:
 		return numbersToDecimals[float64](from, to)
-	case from.Kind == Int && from.Width == 4:
-		return widen.Then(numbersToDecimals[int32](from, to))
 	case from.Kind == Int:
-		return numbersToDecimals[int64](from, to)
-	case from.Kind == Uint && from.Width == 4:
-		return widen.Then(numbersToDecimals[uint32](from, to))
+		return into[int64](from, &arrow.Int64Type{}).Then(numbersToDecimals[int64](from, to))
 	case from.Kind == Uint:
-		return numbersToDecimals[uint64](from, to)
+		return into[uint64](from, &arrow.Uint64Type{}).Then(numbersToDecimals[uint64](from, to))
 	}
 	return Conversion{}
 }

@@ -50,6 +50,57 @@ type Type struct {
 	Trusted bool
 }
 
+// TypeOf describes the values of an Arrow column, or of its dictionary.
+func TypeOf(t arrow.DataType) Type {
+	var s Type
+	if fixed, ok := t.(arrow.FixedWidthDataType); ok {
+		s.Width, s.Bits = fixed.Bytes(), fixed.BitWidth()
+	}
+	switch t := t.(type) {
+	case *arrow.DictionaryType:
+		if _, nested := t.ValueType.(*arrow.DictionaryType); !nested {
+			return TypeOf(t.ValueType)
+		}
+	case *arrow.BooleanType:
+		s.Kind = Bool
+	case *arrow.Int8Type, *arrow.Int16Type, *arrow.Int32Type, *arrow.Int64Type:
+		s.Kind = Int
+	case *arrow.Uint8Type, *arrow.Uint16Type, *arrow.Uint32Type, *arrow.Uint64Type:
+		s.Kind = Uint
+	case *arrow.Float16Type, *arrow.Float32Type, *arrow.Float64Type:
+		s.Kind = Float
+	case arrow.DecimalType:
+		if s.Scale = t.GetScale(); s.Scale >= -MaxScale && s.Scale <= MaxScale {
+			s.Kind = Decimal
+		}
+	case *arrow.StringType, *arrow.LargeStringType, *arrow.StringViewType:
+		s.Kind = Text
+	case arrow.BinaryDataType:
+		s.Kind = Binary
+	case *arrow.FixedSizeBinaryType:
+		s.Kind = Opaque
+	case *arrow.Date32Type:
+		s.Kind = Date
+	case *arrow.Date64Type:
+		s.Kind, s.Nanos = Timestamp, 1e6
+	case *arrow.TimestampType:
+		s.Kind, s.Nanos = Timestamp, int64(t.Unit.Multiplier())
+	case *arrow.DurationType, *arrow.Time32Type, *arrow.Time64Type:
+		s.Kind, s.Nanos = Duration, int64(t.(arrow.TemporalWithUnit).TimeUnit().Multiplier())
+	case *arrow.StructType:
+		if isOwnTime(t) {
+			s.Kind, s.Width = Time, InstantBytes
+		}
+	}
+	return s
+}
+
+// isOwnTime recognises Fletch's own form of a time, as in saved results.
+func isOwnTime(t *arrow.StructType) bool {
+	return t.NumFields() == 2 && t.Field(0).Name == "sec" && t.Field(0).Type.ID() == arrow.TIMESTAMP &&
+		t.Field(1).Name == "nano" && t.Field(1).Type.ID() == arrow.INT32
+}
+
 // IsNumber reports whether the values are integers or floats.
 func (t Type) IsNumber() bool { return t.Kind == Int || t.Kind == Uint || t.Kind == Float }
 
