@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine/batch"
+	"fletch/internal/data/rowhash"
 	_ "fletch/test/seed" // seeds rapid
 )
 
@@ -79,4 +80,13 @@ func TestUniqueKeys(t *testing.T) {
 		return append(keys, rapid.Int16Range(0, 80).Draw(t, "last"))
 	}))
 	checkKeys(t, rapid.SliceOfN(rapid.SampledFrom([]key{{}, {Name: batch.Some("")}, {Flags: [2]bool{true}}, {Flags: [2]bool{false, true}}}), 0, 3))
+}
+
+func TestUniqueKeysOfLargeMaps(t *testing.T) {
+	checkKeys(t, rapid.Custom(func(t *rapid.T) (keys []int) {
+		for i := range 2 * rowhash.Rows {
+			keys = append(keys, i)
+		}
+		return append(keys, rapid.IntRange(0, 4*rowhash.Rows).Draw(t, "last"))
+	}))
 }
