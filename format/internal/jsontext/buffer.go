@@ -76,6 +76,8 @@ func (b *buffer[E]) take() *memory.Buffer {
 // offsets has where values of varying length end, after a zero. That is left out until there is a value.
 type offsets struct{ buffer[int32] }
 
+func newOffsets(reserve Reserve) offsets { return offsets{buffer[int32]{reserve: reserve}} }
+
 // end adds a value that ends at an offset.
 func (o *offsets) end(at int) error {
 	if len(o.values) == 0 {

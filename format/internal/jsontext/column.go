@@ -30,7 +30,8 @@ func columnOf(f arrow.Field, reserve Reserve) column {
 	}
 	if f.Nullable {
 		isText := arrow.IsBinaryLike(Unboxed(f).Type.ID())
-		return &nulls{value: c, valid: buffer[bool]{reserve: reserve}, isText: isText, omittable: Marked(f, convert.Omittable)}
+		omittable := Marked(f, convert.Omittable)
+		return &nulls{value: c, valid: buffer[bool]{reserve: reserve}, isText: isText, omittable: omittable}
 	}
 	return c
 }

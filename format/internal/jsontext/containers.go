@@ -69,7 +69,7 @@ type elements struct {
 }
 
 func newElements(t arrow.ListLikeType, reserve Reserve) *elements {
-	c := &elements{typ: t, offsets: offsets{buffer[int32]{reserve: reserve}}, element: columnOf(t.ElemField(), reserve)}
+	c := &elements{typ: t, offsets: newOffsets(reserve), element: columnOf(t.ElemField(), reserve)}
 	if t, ok := t.(*arrow.FixedSizeListType); ok {
 		c.fixed = int(t.Len())
 	} else if m, ok := c.element.(*members); ok && len(m.fields) == 2 && m.fields[0].name == "key" && m.fields[1].name == "value" {

@@ -39,7 +39,7 @@ func (c *scalars[E]) read(t *Text, at int) (int, error) {
 
 func (c *scalars[E]) take(n int) *array.Data { return newData(c.typ, n, c.buffer.take()) }
 
-// readQuoted reads a value in quotes. Many programs write large numbers so, because JavaScript has no integers of 64 bits.
+// readQuoted reads a value in quotes. Many programs write large numbers so, because JavaScript has no 64-bit integers.
 func (c *scalars[E]) readQuoted(t *Text, at int) (int, error) {
 	if t.Bytes[at] == '"' {
 		s, next, err := t.text(at)

@@ -21,7 +21,7 @@ type varlen struct {
 }
 
 func newVarlen(t arrow.DataType, reserve Reserve) varlen {
-	return varlen{typ: t, offsets: offsets{buffer[int32]{reserve: reserve}}, data: buffer[byte]{reserve: reserve}}
+	return varlen{typ: t, offsets: newOffsets(reserve), data: buffer[byte]{reserve: reserve}}
 }
 
 func (c *varlen) resize(n int) error {

@@ -120,7 +120,8 @@ func identify(chain []*x509.Certificate, trusts func(server string) bool, usage 
 	}
 	leaf, last := chain[0], len(chain)-1
 	_, err := leaf.Verify(x509.VerifyOptions{
-		Roots: poolOf(chain[last:]), Intermediates: poolOf(chain[1:last]), CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{usage},
+		Roots: poolOf(chain[last:]), Intermediates: poolOf(chain[1:last]),
+		CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{usage},
 	})
 	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.Expired {
 		return Identity{}, fmt.Errorf("its certificate is valid from %s to %s, but this machine's clock says %s: set the clock, or renew the certificate",
