@@ -291,6 +291,32 @@ func TestFilesOfOtherPrograms(t *testing.T) {
 	}
 }
 
+func TestUnknownEnumNames(t *testing.T) {
+	const field = `{"@type": "x/google.protobuf.Field", "other": 1e999, "kind": "NAME"}`
+	for _, text := range []string{
+		`{"fields": [{}, {"kind": "NAME"}]}`,
+		`{"other": "NEW", "fields": [{"kind": "NAME"}]}`,
+		`{"options": [{"value": ` + field + `}]}`,
+		`{"options": [{"value": {"@type": "x/google.protobuf.Any", "value": ` + field + `}}]}`,
+	} {
+		expectEnum[*typepb.Type](t, text, "TYPE_BOOL")
+	}
+	expectEnum[kinds](t, `{"ID": 1, "Value": {"nullValue": "NEW"}, "Proto3": {"other": 1, "map_fixed64_enum": {"1": "NAME"}}}`, "ZERO")
+}
+
+// expectEnum reads a text in which NAME is a known name of an enum, and then an unknown one.
+func expectEnum[T any](t *testing.T, text, known string) {
+	t.Helper()
+	for name, want := range map[string]string{known: "<nil>", "NEW": `"NEW" is not a value of the enum`} {
+		path := filepath.Join(t.TempDir(), "a.jsonl")
+		must(t, os.WriteFile(path, []byte(strings.ReplaceAll(text, "NAME", name)), 0o600))
+		_, err := local.Collect(t.Context(), jsonio.Read[T](engine.NewJob("read"), path))
+		if !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s with %s: error %v, want %s", text, name, err, want)
+		}
+	}
+}
+
 func TestTwoFieldsOfOneof(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "a.csv")
 	must(t, os.WriteFile(path, []byte("Proto2.oneof_two_1,Proto2.oneof_two_2\n1,2\n"), 0o600))

@@ -102,6 +102,7 @@ func newSink(typ reflect.Type, dir string, options []sink.Option) forms.Sink {
 	out := forms.Sink{Op: "jsonio.Write", Location: plan.Location{Path: dir, Suffix: ".jsonl"}}
 	codec, err := forms.WriteJSON(typ, options, sink.Apply(out, options...).Location.By) // To says what is wrong with T
 	out.Codec = codec
+	out.Err = forms.Mistake(typ, err)
 	if err == nil {
 		var columns *writecheck.Output
 		columns, out.Err = writecheck.NewOutput(out.Op, dir, codec.Schema(), options, writecheck.JSON)
