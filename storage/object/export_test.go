@@ -46,3 +46,11 @@ func NewPager(c Client) Client { return &pager{Client: c} }
 
 // Evict does what follows the expiry of a job's lease.
 func Evict(o storage.StoreOutput, job string) error { return o.(*output).Evict(job) }
+
+// Probed returns the client for a third party's store after its probe.
+func Probed(c Client, ignoresConditions bool) Client {
+	probed := withProbe(c).(*compatible)
+	probed.probed = true
+	probed.ignores.Store(ignoresConditions)
+	return probed
+}

@@ -55,8 +55,8 @@ func (o *output) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 		return fmt.Errorf("output %s %w, but its %s may lack the job's records: %w", o.name, storage.ErrPublished, manifest.QuarantineName, err)
 	}
 	err = o.cleanFrom(ctx, after)
-	if unguarded {
-		if lost := o.checkNotOverwritten(ctx); lost != nil {
+	if unguarded || o.wasDisturbed(m, after) {
+		if lost := o.readBack(ctx); lost != nil {
 			return lost
 		}
 	}
@@ -67,20 +67,6 @@ func (o *output) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 		return fmt.Errorf("output %s %w: %w", o.name, storage.ErrLeftovers, err)
 	}
 	o.ended.Store(true)
-	return nil
-}
-
-// checkNotOverwritten reads the manifest back from a store that ignores conditions. It follows the clean-up: without the
-// staged records, a job that overwrites the manifest later does not take this job's parts for orphans.
-func (o *output) checkNotOverwritten(ctx context.Context) error {
-	m, _, err := o.readManifest(ctx)
-	switch {
-	case err != nil:
-		return fmt.Errorf("output %s %w: %w", o.name, storage.ErrMaybePublished, err)
-	case !o.isPublished(m):
-		return retry.Permanentf("publish output %s: the commit is lost, because the store ignores conditions and another job "+
-			"has overwritten %s: run the job again, alone (%w)", o.name, manifestName, storage.ErrNotStaged)
-	}
 	return nil
 }
 
