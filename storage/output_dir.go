@@ -439,6 +439,11 @@ func (o *dirOutput) assemble(ready string, m manifest.Manifest, parts, quarantin
 		}
 	}
 	for _, dir := range directories {
+		if o.loc.Mode == plan.Replace { // an append has copied them with its links
+			if err := copyPermissions(filepath.Join(o.path, dir), filepath.Join(ready, dir)); err != nil && !isMissing(err) {
+				return err
+			}
+		}
 		if err := durable.SyncDirToDrive(filepath.Join(ready, dir)); err != nil {
 			return err
 		}

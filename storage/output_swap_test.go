@@ -557,6 +557,34 @@ func TestSwapKeepsPermissions(t *testing.T) {
 	}
 }
 
+func TestSwapKeepsPermissionsOfPartitions(t *testing.T) {
+	for name, mode := range modes {
+		runOnFakeClock(t, name, func(t *testing.T) {
+			path := filepath.Join(t.TempDir(), "out")
+			loc := mode.loc(path)
+			loc.By = []string{"a", "b"}
+			write := func(job string, directories ...string) {
+				o, err := newDirOutput(job, loc)
+				must(t, err)
+				must(t, o.Publish([]plan.Part{writeDirectories(t, o, "a", 0, directories...)}))
+			}
+			write("job-0", "a=1/b=1")
+			want := map[string]fs.FileMode{"a=1": 0o710, "a=1/b=1": 0o700}
+			for dir, mode := range want {
+				must(t, os.Chmod(filepath.Join(path, dir), mode))
+			}
+			write("job-1", "a=1/b=1", "a=2/b=1")
+			for dir, mode := range want {
+				info, err := os.Stat(filepath.Join(path, dir))
+				must(t, err)
+				if info.Mode().Perm() != mode {
+					t.Errorf("the mode of %s is %v, was %v", dir, info.Mode(), mode)
+				}
+			}
+		})
+	}
+}
+
 func TestSwapOnSimpleFileSystem(t *testing.T) {
 	for name, unsupported := range map[string]op{"exchange": opExchange, "links": opLink} {
 		t.Run(name, func(t *testing.T) {
