@@ -31,6 +31,9 @@ func newConsumedFilter(lists []*consumed.List, adoptAll bool) *consumedFilter {
 	return &consumedFilter{list: lists[0], others: lists[1:], adoptAll: adoptAll, seen: make([]uint8, lists[0].Len()/8+1)}
 }
 
+// keepAll returns a filter that drops nothing. Like any filter, it allows an input without files.
+func keepAll() *consumedFilter { return newConsumedFilter([]*consumed.List{{}}, false) }
+
 // drops reports whether the listing leaves out a file of the input. A nil filter drops none.
 func (c *consumedFilter) drops(f *file) bool {
 	if c != nil && c.adoptAll {

@@ -268,3 +268,11 @@ func TestPartOfAnotherSizeThroughLinks(t *testing.T) {
 		faulttest.Want(t, err, fault.Permanent, "part-0", "says 99")
 	}
 }
+
+func TestGlobBesideAnEmptyDirectory(t *testing.T) {
+	root := tree(t, "a.txt")
+	must(t, os.Mkdir(root+"/empty.txt", 0o777))
+	if _, found, err := Find(t.Context(), []string{root + "/*.txt"}); err != nil || found.Files != 1 {
+		t.Errorf("%d files, %v", found.Files, err)
+	}
+}

@@ -58,6 +58,8 @@ type listing struct {
 
 	// directories are those that a glob has matched, with whether it also matches something in them.
 	directories map[string]bool
+	// below is the pattern for the files in these. It is set if the glob matches files, but no consumed ones.
+	below string
 
 	// On a disk, base is the directory in which the pattern begins, and glob is the rest. Both are empty for a single file.
 	base, glob string

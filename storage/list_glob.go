@@ -12,11 +12,16 @@ import (
 	"fletch/storage/internal/glob"
 )
 
-// listPattern lists a pattern with a function that knows only globs of files. A directory that exists is no glob, and a
-// glob that ends in a slash, or matches only directories, names their files.
-func listPattern(
-	ctx context.Context, pattern string, filter *consumedFilter, list func(string) (listing, error),
-) (listing, error) {
+// listPattern lists a pattern. A directory that exists is no glob, and a glob that ends in a slash, or matches only
+// directories, names their files.
+func listPattern(ctx context.Context, pattern string, filter *consumedFilter, tables *tables) (listing, error) {
+	list := func(pattern string) (listing, error) {
+		found, err := list(ctx, pattern, filter, tables)
+		if err == nil {
+			err = found.checkPartSizes(ctx, pattern, tables)
+		}
+		return found, err
+	}
 	name := withoutOptions(pattern)
 	options := pattern[len(name):]
 	if !glob.Is(name) || checkName("input", pattern) != nil || isLiteral(ctx, pattern, name) {
@@ -33,6 +38,9 @@ func listPattern(
 	}
 	before := filter.dropped()
 	found, err := list(name + options)
+	if len(found.files) > 0 && filter.dropped() == before {
+		found.below = name + glob.Below + options
+	}
 	hasFiles := len(found.files) > 0 || filter.dropped() > before
 	if hasFiles || len(found.directories) == 0 || err != nil && fault.ClassOf(err) != fault.Permanent {
 		return found, err
@@ -65,8 +73,9 @@ func isLiteral(ctx context.Context, pattern, name string) bool {
 }
 
 // checkDirectories refuses a glob such as *.txt that matches files and a directory june.txt, as Spark writes them,
-// unless the source reads from that directory too. l is the listing of the pattern, and files are those of the source.
-func (l *listing) checkDirectories(pattern string, patterns []string, files []file) error {
+// unless that is empty, or the source reads from it too. l is the listing of the pattern, and files are those of the
+// source.
+func (l *listing) checkDirectories(ctx context.Context, pattern string, files []file, tables *tables) error {
 	name := withoutOptions(pattern)
 	for _, dir := range slices.Sorted(maps.Keys(l.directories)) {
 		extension := path.Ext(strings.TrimPrefix(path.Base(dir), "."))
@@ -75,12 +84,34 @@ func (l *listing) checkDirectories(pattern string, patterns []string, files []fi
 		}
 		names := func(other string) bool { return withoutOptions(other) == name+"/" || strings.HasPrefix(other, dir) }
 		isBelow := func(f file) bool { return strings.HasPrefix(f.Name, dir+"/") }
-		if !slices.ContainsFunc(patterns, names) && !slices.ContainsFunc(files, isBelow) {
+		if slices.ContainsFunc(tables.in.Patterns, names) || slices.ContainsFunc(files, isBelow) {
+			continue
+		}
+		if skipped, err := list(ctx, dir+"/"+pattern[len(name):], keepAll(), tables); err != nil || len(skipped.files) > 0 {
 			return permanentf("input %s matches the directory %s too, but would skip its files: "+
 				"add the pattern %[1]s/ to read them, as with source.Also, or move the directory away", name, dir)
 		}
 	}
 	return nil
+}
+
+// checkNoSwitch refuses a glob of new files that has been reading directories, and would now skip them because it also
+// matches a file. It follows the listings of all patterns, so the filter knows the consumed files that these match.
+func (l *listing) checkNoSwitch(ctx context.Context, pattern string, filter *consumedFilter, tables *tables) error {
+	if l.below == "" || len(l.directories) == 0 || filter == nil {
+		return nil
+	}
+	matched := filter.count
+	if int64(matched) == filter.list.Len() { // no consumed file is left to be found
+		return nil
+	}
+	_, err := list(ctx, l.below, filter, tables)
+	if filter.count == matched {
+		return unlessPermanent(err) // it may be an archive that the job may not read
+	}
+	return permanentf("input %s matches directories in which the job has consumed files, but would skip them, because "+
+		"it now matches %s too: write %[1]s/ to read only the directories, or move the file away",
+		withoutOptions(pattern), l.files[0].Name)
 }
 
 func withoutOptions(pattern string) string {

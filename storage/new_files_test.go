@@ -419,3 +419,13 @@ func TestJobsWithoutRootsShareTheirPosition(t *testing.T) {
 		j.run("b")
 	})
 }
+
+func TestGlobOfFilesBesideItsDirectories(t *testing.T) {
+	j := newIngest(t, "day/a")
+	both := j.in + "/*|" + j.in + "/*/"
+	j.run("a", j.in+"/*")
+	j.put("text", "day/b", "stray")
+	_, err := j.tryList(j.in + "/*")
+	faulttest.Want(t, err, fault.Permanent, "would skip them", j.in+"/stray")
+	j.run("b stray", both)
+}

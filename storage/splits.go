@@ -11,7 +11,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"fletch/engine/plan/where"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 	"fletch/storage/content"
@@ -71,13 +70,7 @@ func selectFiles(ctx context.Context, in *plan.Input, op string, filter *consume
 		atOnce = 1
 	}
 	each, err := listEach(in.Patterns, atOnce, func(pattern string) (listing, error) {
-		return listPattern(ctx, pattern, filter, func(pattern string) (listing, error) {
-			found, err := list(ctx, pattern, in.Where, filter, tables)
-			if err == nil {
-				err = found.checkPartSizes(ctx, pattern, tables)
-			}
-			return found, err
-		})
+		return listPattern(ctx, pattern, filter, tables)
 	})
 	if err != nil {
 		return selection{}, err
@@ -86,8 +79,11 @@ func selectFiles(ctx context.Context, in *plan.Input, op string, filter *consume
 		all.files = append(all.files, found.files...)
 		all.left, all.example = all.left+found.left, cmp.Or(all.example, found.example)
 	}
-	for i := range each {
-		if err := each[i].checkDirectories(in.Patterns[i], in.Patterns, all.files); err != nil {
+	for i, pattern := range in.Patterns {
+		if err := each[i].checkDirectories(ctx, pattern, all.files, tables); err != nil {
+			return selection{}, err
+		}
+		if err := each[i].checkNoSwitch(ctx, pattern, filter, tables); err != nil {
 			return selection{}, err
 		}
 	}
@@ -127,7 +123,8 @@ func (s selection) split(ctx context.Context, in *plan.Input, z sizing) ([]plan.
 	return splits, found, err
 }
 
-func list(ctx context.Context, pattern string, conditions []where.Condition, filter *consumedFilter, tables *tables) (listing, error) {
+// list lists a pattern whose glob, if any, names only files.
+func list(ctx context.Context, pattern string, filter *consumedFilter, tables *tables) (listing, error) {
 	if pattern == plan.Stdio {
 		return listStdin()
 	}
@@ -139,20 +136,20 @@ func list(ctx context.Context, pattern string, conditions []where.Condition, fil
 		return listing{}, err
 	}
 	if l, ok := p.(local); ok {
-		out, err := l.list(ctx, pattern, conditions, filter)
+		out, err := l.list(ctx, pattern, tables.in.Where, filter)
 		if err == nil && len(out.files) > 0 {
 			err = tables.checkDisk(ctx, pattern, &out)
 		}
 		return out, err
 	}
 	defer tables.checkEarly(ctx, p, pattern)()
-	out, err := provided(ctx, p, pattern, conditions, filter)
+	out, err := provided(ctx, p, pattern, tables.in.Where, filter)
 	switch {
 	case err != nil:
 	case len(out.files) > 0:
 		err = tables.checkProvided(ctx, p, pattern, &out)
 	case filter == nil && !isEmptyOutput(ctx, p, fileIn(pattern, manifest.Name)):
-		err = permanentf("input %s holds no files%s", pattern, out.whyEmpty(conditions))
+		err = permanentf("input %s holds no files%s", pattern, out.whyEmpty(tables.in.Where))
 	}
 	return out, err
 }

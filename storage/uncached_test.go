@@ -4,6 +4,8 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"path/filepath"
+	"sync"
 	"testing"
 
 	"fletch/engine/plan"
@@ -51,6 +53,34 @@ func TestListingRevalidates(t *testing.T) {
 			if err != nil || found.Bytes != 5000 {
 				t.Errorf("%s with the cache %v: %d bytes, %v", pattern, stats, found.Bytes, err)
 			}
+		}
+	}
+}
+
+// openingFS notes the files that are opened.
+type openingFS struct {
+	vfs.OS
+	opened *sync.Map
+}
+
+func (o openingFS) OpenFile(path string, flag int, perm fs.FileMode) (vfs.File, error) {
+	o.opened.Store(filepath.Base(path), true)
+	return o.OS.OpenFile(path, flag, perm)
+}
+
+func TestListingOpensNoConsumedFile(t *testing.T) {
+	defer func(types []string) { localTypes = types }(localTypes)
+	localTypes = nil
+	j := newIngest(t, "plain", "../target")
+	must(t, os.Symlink("../target", j.in+"/link"))
+	j.run("link plain")
+	j.put("other", "new")
+	var opened sync.Map
+	use(t, openingFS{opened: &opened})
+	j.list()
+	for name, want := range map[string]bool{"plain": false, "link": false, "target": false, "new": true} {
+		if _, got := opened.Load(name); got != want {
+			t.Errorf("%s is opened: %t", name, got)
 		}
 	}
 }

@@ -41,6 +41,7 @@ func TestGlobsOfDirectories(t *testing.T) {
 			"in/README", "in/01/a", "in/02/deep/b", "in/.git/c", "in/v1.2/d",
 			"out/_SUCCESS", "out/day=1/a", "out/day=2/b", "under/_1/a", "under/_1/_SUCCESS",
 			"mixed/may.txt", "mixed/june.txt/part-0", "spark/a.pq/part-0.pq", "spark/a.pq/notes", "spark/b.pq/part-0.pq",
+			"void/may.txt", "void/june.txt/_SUCCESS",
 			"e/x [12]/a.txt", "e/x [12]/{s}/b.txt", "e/x 1/c.txt", "e/y [/d.txt", "e/w?/e.txt", "e/wx/f.txt", "f/r/z [12]/a",
 		} {
 			write(name, "x")
@@ -59,6 +60,7 @@ func TestGlobsOfDirectories(t *testing.T) {
 			"mixed/**/*.txt":           "error: mixed/june.txt",
 			"mixed/*.txt|mixed/*.txt/": "mixed/june.txt/part-0 mixed/may.txt",
 			"mixed/*.txt|mixed/*/*":    "mixed/june.txt/part-0 mixed/may.txt",
+			"void/*.txt":               "void/may.txt",
 			"spark/**/*.pq":            "spark/a.pq/part-0.pq spark/b.pq/part-0.pq",
 			"e/x [12]/*.txt":           "e/x [12]/a.txt",
 			"e/x [12]/":                "e/x [12]/a.txt e/x [12]/{s}/b.txt",
@@ -108,6 +110,19 @@ func TestGlobsOfDirectoriesWithNewFiles(t *testing.T) {
 		}
 		write("in/2/b", "two\n")
 		load("/days", "in/[12]", "[notes one two]")
+
+		write("days/1/a", "one\n")
+		load("/stray", "days/*", "[one]")
+		write("days/2/b", "two\n")
+		write("days/stray", "stray\n")
+		load("/stray", "days/*", "days/*/ to read only the directories")
+		load("/stray", "days/*/", "[one two]")
+
+		write("first/a", "a\n")
+		load("/archived", "first/*", "[a]")
+		write("later/done/a", "a\n")
+		write("later/b", "b\n")
+		load("/archived", "later/*", "[a b]")
 
 		write("inbox/a", "a\n")
 		load("/inbox", "inbox/*", "[a]")
