@@ -82,16 +82,14 @@ func (p *prepared) execute(ctx context.Context, w *workspace, attempts *attempt.
 	stopFetching := fetchFooters(ctx, p.stages, p.splits)
 	defer stopFetching()
 
-	warnings, err := p.begin(ctx)
-	if err != nil {
+	if err := p.begin(ctx); err != nil {
 		return report.Job{}, err
 	}
 	l, err := newLoop(p, w, attempts)
 	if err != nil {
-		return report.Job{Warnings: warnings}, err
+		return report.Job{}, err
 	}
 	out, err := l.run(ctx)
-	out.Warnings = append(warnings, out.Warnings...)
 	if err != nil && ctx.Err() == nil {
 		err = p.steps.ExplainTakeover(ctx, err)
 	}

@@ -94,29 +94,18 @@ func (o *ownOutput) Cleanup(context.Context) error {
 	return nil
 }
 
-// begin begins the outputs, and waits for the probe of their stores. Main shows its warnings at once. Otherwise they
-// are returned for the report, because the caller of Run may have no log.
-func (p *prepared) begin(ctx context.Context) (unshown []string, _ error) {
-	if p.probe.Refuses { // otherwise the two overlap, which saves round trips
-		if _, err := p.probe.Wait(); err != nil {
-			return nil, err
-		}
+// begin waits for the probe of the outputs' stores, and begins the outputs.
+func (p *prepared) begin(ctx context.Context) error {
+	if err := p.probe.Wait(); err != nil {
+		return err
 	}
 	if err := p.retry(ctx, "begin the outputs", 0, func() error { return p.steps.Begin(ctx) }); err != nil {
-		return nil, err
-	}
-	warnings, err := p.probe.Wait()
-	if err != nil {
-		return nil, err
+		return err
 	}
 	if p.graph.Resumable() && !p.temporary {
 		p.config.status.checkpoints(p.graph.Checkpoints.Dir)
 	}
-	if p.config.progress == nil {
-		return warnings, nil
-	}
-	p.warn(warnings)
-	return nil, nil
+	return nil
 }
 
 // renewLeases renews the job's leases until stop is called. If that fails, the job goes on, and only its commit may fail.

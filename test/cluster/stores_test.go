@@ -82,6 +82,7 @@ func TestStore(t *testing.T) {
 }
 
 // TestStoreIgnoresConditions puts a proxy before the store that answers as if each condition of a probe held.
+// A lone job makes a directory there without an option.
 func TestStoreIgnoresConditions(t *testing.T) {
 	t.Parallel()
 	store := servers.S3At(t, loopback.Address())
@@ -100,7 +101,7 @@ func TestStoreIgnoresConditions(t *testing.T) {
 	for _, command := range []string{"run", "submit"} {
 		output := "s3://" + store.Bucket + "/" + command + "?endpoint=" + proxy.URL
 		shown := c.Run(t, 0, command, "--quiet", plugin(t, "terasort"), "gen", "--records", "10", "--output", output)
-		if strings.Count(shown.Stderr, "overlapping jobs and retries can lose commits") != 1 {
+		if strings.Contains(shown.Stderr, "conditions") {
 			t.Errorf("%s says:\n%s", command, shown.Stderr)
 		}
 	}

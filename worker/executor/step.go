@@ -113,9 +113,7 @@ func list(ctx context.Context, job *steps.Job, partitions int, result *api.StepR
 	if err := job.Listed(listed).CheckVacant(); err != nil {
 		return err
 	}
-	warnings, err = probe.Wait()
-	addWarnings(result, warnings)
-	return err
+	return probe.Wait()
 }
 
 func addWarnings(result *api.StepResult, warnings []string) {
