@@ -20,50 +20,38 @@ func Absolute(name string) (string, error) {
 	return filepath.Abs(name)
 }
 
-// AbsoluteOutputs makes the paths of a graph's sinks and saved results independent of the working directory. It does not change URLs or -.
-func AbsoluteOutputs(g *plan.Graph) error {
-	for i := range g.Nodes {
-		if err := absoluteSaved(&g.Nodes[i]); err != nil {
-			return err
-		}
-		sink := g.Nodes[i].Sink
-		if !g.Nodes[i].WritesFiles() && !g.Nodes[i].WritesTable() || sink.Path == plan.Stdio || strings.HasPrefix(sink.Path, memScheme) {
-			continue
-		}
-		if err := checkName("output", sink.Path); err != nil {
-			return err
-		}
-		path, err := Absolute(sink.Path)
-		if err != nil {
-			return fmt.Errorf("output %s: %w", sink.Path, err)
-		}
-		moved := *sink // the original belongs to the job
-		moved.Path = path
-		if sink.CopyOf != "" {
-			if err := checkName("output", sink.CopyOf); err != nil {
-				return err
-			}
-			if moved.CopyOf, err = Absolute(sink.CopyOf); err != nil {
-				return fmt.Errorf("output %s: %w", sink.CopyOf, err)
-			}
-		}
-		g.Nodes[i].Sink = &moved
+// checkedAbsolute is Absolute for a name that checkName accepts.
+func checkedAbsolute(what, name string) (string, error) {
+	if err := checkName(what, name); err != nil {
+		return "", err
 	}
-	return nil
+	path, err := Absolute(name)
+	if err != nil {
+		return "", fmt.Errorf("%s %s: %w", what, name, err)
+	}
+	return path, nil
 }
 
-func absoluteSaved(n *plan.Node) (err error) {
-	if n.Calls == nil || n.Calls.Saved == "" {
-		return nil
+// AbsoluteOutputs makes the paths of a graph's sinks and saved results independent of the working directory. It does not change URLs or -.
+func AbsoluteOutputs(g *plan.Graph) (err error) {
+	for i := range g.Nodes {
+		n := &g.Nodes[i]
+		if n.Calls != nil {
+			n.Calls = new(*n.Calls) // the original belongs to the job
+			if n.Calls.Saved, err = checkedAbsolute("saved", n.Calls.Saved); err != nil {
+				return err
+			}
+		}
+		if !n.WritesFiles() && !n.WritesTable() || n.Sink.Path == plan.Stdio || strings.HasPrefix(n.Sink.Path, memScheme) {
+			continue
+		}
+		n.Sink = new(*n.Sink) // likewise
+		for _, path := range []*string{&n.Sink.Path, &n.Sink.CopyOf} {
+			if *path, err = checkedAbsolute("output", *path); err != nil {
+				return err
+			}
+		}
 	}
-	if err := checkName("saved", n.Calls.Saved); err != nil {
-		return err
-	}
-	moved := *n.Calls // the original belongs to the job
-	if moved.Saved, err = Absolute(moved.Saved); err != nil {
-		return fmt.Errorf("saved results %s: %w", n.Calls.Saved, err)
-	}
-	n.Calls = &moved
 	return nil
 }
 
@@ -75,18 +63,13 @@ func AbsoluteInputs(g *plan.Graph) error {
 		if source == nil {
 			continue
 		}
-		for _, pattern := range source.Patterns {
-			if err := checkName("input", pattern); err != nil {
-				return err
-			}
-		}
-		if !slices.ContainsFunc(source.Patterns, isRelative) {
-			continue
-		}
 		moved := *source
 		moved.Patterns = slices.Clone(source.Patterns)
 		for k, pattern := range moved.Patterns {
-			if !isRelative(pattern) {
+			if err := checkName("input", pattern); err != nil {
+				return err
+			}
+			if pattern == plan.Stdio || isAbsolute(pattern) {
 				continue
 			}
 			dir, err := os.Getwd()
@@ -134,8 +117,6 @@ func checkHome(what, name string) error {
 	return permanentf("%[1]s %[2]s: the shell has not replaced ~ with your home directory: write --%[1]s %[2]s, without = and without quotes, "+
 		"or --%[1]s=$HOME/%[3]s (if a directory is named ~, write ./~)", what, name, rest)
 }
-
-func isRelative(name string) bool { return name != plan.Stdio && !isAbsolute(name) }
 
 // isAbsolute reports whether a name has the same meaning in every working directory. An empty name has none.
 func isAbsolute(name string) bool {

@@ -40,12 +40,7 @@ func NoMoreReadable(f Folder, models []string) Folder {
 }
 
 // AbsoluteDirectory checks the name of a checkpoint directory, and makes it independent of the working directory.
-func AbsoluteDirectory(path string) (string, error) {
-	if err := checkName("checkpoints", path); err != nil {
-		return "", err
-	}
-	return Absolute(path)
-}
+func AbsoluteDirectory(path string) (string, error) { return checkedAbsolute("checkpoints", path) }
 
 type localFolderFile struct {
 	vfs.File

@@ -38,12 +38,9 @@ func OpenLedger(ctx context.Context, loc plan.Location) (*ledger.Ledger, error) 
 // syncPublished syncs the names of an output and its manifest, before a job relies on that output. Its publisher may
 // have failed or died before its own sync. A read-only mount can't be synced.
 func syncPublished(output string) error {
-	if scheme := schemeOf(output); scheme != "" && scheme != "file" {
+	path, onDisk := pathOf(plan.Location{Path: output})
+	if !onDisk {
 		return nil
-	}
-	path, err := localPath(output)
-	if err != nil {
-		return err
 	}
 	for _, dir := range []string{path, filepath.Dir(path)} {
 		if err := durable.SyncDir(dir); err != nil && !errors.Is(err, unix.EROFS) && !isMissing(err) {

@@ -154,18 +154,14 @@ func listFile(pattern, path string, info fs.FileInfo, filter *consumedFilter) (l
 
 // realPath returns the absolute path without symbolic links. It is the same for all names of a file, except hard links.
 func realPath(path string) (string, error) {
-	target, err := vfs.EvalSymlinks(path)
-	if err != nil || filepath.IsAbs(target) {
-		return target, err
+	if !filepath.IsAbs(path) {
+		dir, err := os.Getwd()
+		if err != nil {
+			return "", err
+		}
+		path = dir + "/" + path // Join would resolve .. without regard to the links in the shell's name for dir
 	}
-	dir, err := os.Getwd()
-	if err != nil {
-		return "", err
-	}
-	if dir, err = vfs.EvalSymlinks(dir); err != nil { // the shell may have set a name with links
-		return "", err
-	}
-	return filepath.Join(dir, target), nil
+	return vfs.EvalSymlinks(path)
 }
 
 func listDir(ctx context.Context, pattern, path string, conditions []where.Condition, filter *consumedFilter) (listing, error) {

@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"regexp"
 	"strings"
 	"sync"
 
@@ -135,19 +136,14 @@ func providerOf(what, name string) (Provider, error) {
 		"(if you have written a storage.Provider for %[3]s, import it in the job)", what, name, scheme+"://")
 }
 
+var schemeForm = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+.-]*$`)
+
 // schemeOf returns the URL scheme of name, or an empty string for a path.
 func schemeOf(name string) string {
-	scheme, _, ok := strings.Cut(name, "://")
-	if !ok || scheme == "" {
-		return ""
+	if scheme, _, ok := strings.Cut(name, "://"); ok && schemeForm.MatchString(scheme) {
+		return scheme
 	}
-	for i, c := range []byte(scheme) {
-		letter := 'a' <= c|0x20 && c|0x20 <= 'z'
-		if !letter && (i == 0 || !strings.ContainsRune("0123456789+-.", rune(c))) {
-			return ""
-		}
-	}
-	return scheme
+	return ""
 }
 
 // permanentf returns an error that a retry would not fix.

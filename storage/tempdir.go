@@ -3,9 +3,7 @@ package storage
 import (
 	"crypto/rand"
 	"encoding/hex"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -26,44 +24,28 @@ func TempDir(parent string) (dir string, release func() error, err error) {
 	if parent == "" {
 		parent = SystemTemp()
 	}
-	made, err := makeAll(parent)
-	if err != nil {
-		removeEmpty(made)
+	parent = filepath.Clean(parent)
+	existing := existingAbove(parent)
+	if err := vfs.MkdirAll(parent, 0o777); err != nil {
+		removeEmpty(parent, existing)
 		return "", nil, fmt.Errorf("make the directory for temporary files: %w", err)
 	}
 	SweepTemp(parent)
 	o, err := claim(func() (string, error) { return mkdirRandom(filepath.Join(parent, "fletch-")) })
 	if err != nil {
-		removeEmpty(made)
+		removeEmpty(parent, existing)
 		return "", nil, fmt.Errorf("make a directory for temporary files: %w", err)
 	}
 	return o.dir, func() error {
-		err := o.remove()
-		removeEmpty(made)
-		return err
+		defer removeEmpty(parent, existing)
+		return o.remove()
 	}, nil
 }
 
-// makeAll makes a directory and the missing directories above it. It returns those it made, the outermost first.
-func makeAll(dir string) (made []string, err error) {
-	_, err = vfs.Stat(dir)
-	if !errors.Is(err, fs.ErrNotExist) {
-		return nil, vfs.MkdirAll(dir, 0o777) // returns the reason if dir is not a directory
-	}
-	if above := filepath.Dir(dir); above != dir {
-		if made, err = makeAll(above); err != nil {
-			return made, err
-		}
-	}
-	if err := vfs.MkdirAll(dir, 0o777); err != nil { // another process may have made it in the meantime
-		return made, err
-	}
-	return append(made, dir), nil
-}
-
-// removeEmpty removes directories from the last to the first, and stops at one that is in use.
-func removeEmpty(dirs []string) {
-	for i := len(dirs) - 1; i >= 0 && vfs.Remove(dirs[i]) == nil; i-- {
+// removeEmpty removes those of dir and the directories above it that are empty, up to one that stays.
+func removeEmpty(dir, stays string) {
+	for ; dir != stays; dir = filepath.Dir(dir) {
+		vfs.Rmdir(dir) //nolint:errcheck // it is in use, or was never made
 	}
 }
 
