@@ -5,14 +5,12 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"os"
 	"slices"
 	"strings"
 
 	"golang.org/x/sys/unix"
 
 	"fletch/internal/files/manifest"
-	"fletch/internal/sys/audience"
 	"fletch/internal/sys/vfs"
 )
 
@@ -42,13 +40,14 @@ func NoMoreReadable(f Folder, models []string) Folder {
 // AbsoluteDirectory checks the name of a checkpoint directory, and makes it independent of the working directory.
 func AbsoluteDirectory(path string) (string, error) { return checkedAbsolute("checkpoints", path) }
 
+// localFolderFile has Sync for the data files of tables. The drive is flushed when their commit is recorded.
 type localFolderFile struct {
-	vfs.File
+	diskFile
 	folder localFolder
 }
 
 func (f localFolder) Create(name string) (FolderFile, error) {
-	file, err := audience.Create(f.path(name), os.O_WRONLY, f.models)
+	file, err := createFile(f.path(name), f.models...)
 	if err != nil {
 		return nil, f.explain(err)
 	}
@@ -59,9 +58,6 @@ func (f localFolderFile) Write(p []byte) (int, error) {
 	n, err := f.File.Write(p)
 	return n, f.folder.explain(err)
 }
-
-// Sync is for the data files of tables. The drive is flushed when their commit is recorded.
-func (f localFolderFile) Sync() error { return vfs.SyncToDrive(f.File) }
 
 func (f localFolderFile) Commit() error { return f.folder.explain(f.Close()) }
 

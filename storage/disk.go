@@ -13,15 +13,20 @@ import (
 // diskFile is a PartFile in a file system.
 type diskFile struct{ vfs.File }
 
-// createFunc makes a new file. An existing one is an error. models are those of audience.Create.
-type createFunc func(path string, models ...string) (PartFile, error)
-
-func createFile(path string, models ...string) (PartFile, error) {
+// createFile makes a new file. An existing one is an error. models are those of audience.Create.
+func createFile(path string, models ...string) (diskFile, error) {
 	f, err := audience.Create(path, os.O_WRONLY, models)
+	return diskFile{f}, err
+}
+
+// writeFile makes a new file with a content, and syncs it to the drive.
+func writeFile(path string, content []byte) error {
+	f, err := createFile(path)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return diskFile{f}, nil
+	_, err = f.Write(content)
+	return errors.Join(err, f.Sync(), f.Close())
 }
 
 // Sync leaves the file in the drive's cache, which is flushed before the commit point.

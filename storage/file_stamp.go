@@ -101,6 +101,8 @@ type listedFile struct {
 	name string
 	size int64 // when it was listed
 	was  stamp
+	// final forbids it to grow: see finalMark.
+	final bool
 }
 
 // check returns an error if the file no longer has the listed content.
@@ -121,10 +123,12 @@ func (f *listedFile) check(size int64, now stamp) error {
 	return err
 }
 
-// Close fails if the file was changed while it was read, except by appending to it.
+// Close fails if the file was changed while it was read, except by appending to one that is not final.
 func (f *listedFile) Close() error {
 	info, err := f.Stat()
-	if err == nil && (info.Size() != f.opened.Size() || !info.ModTime().Equal(f.opened.ModTime())) {
+	if err == nil && f.final && info.Size() > f.size {
+		err = changedDuringJob(f.name)
+	} else if err == nil && (info.Size() != f.opened.Size() || !info.ModTime().Equal(f.opened.ModTime())) {
 		err = f.check(info.Size(), stampOf(info))
 	}
 	return errors.Join(err, f.openFile.Close())
@@ -142,24 +146,4 @@ func markFinal(splits []plan.Split) {
 			}
 		}
 	}
-}
-
-// finalFile is an open file with such a stamp.
-type finalFile struct{ *listedFile }
-
-// asListed returns the open file of a range.
-func asListed(f *listedFile, r plan.FileRange) File {
-	if strings.HasSuffix(r.Stamp, finalMark) {
-		return finalFile{f}
-	}
-	return f
-}
-
-// Close fails if the file has grown since it was listed.
-func (f finalFile) Close() error {
-	info, err := f.Stat()
-	if err == nil && info.Size() > f.size {
-		err = changedDuringJob(f.name)
-	}
-	return errors.Join(err, f.listedFile.Close())
 }

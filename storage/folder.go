@@ -8,7 +8,6 @@ import (
 	"io"
 	"io/fs"
 	"iter"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -16,7 +15,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/fault"
-	"fletch/internal/sys/audience"
 	"fletch/internal/sys/durable"
 	"fletch/internal/sys/vfs"
 )
@@ -213,13 +211,12 @@ func (f localFolder) removeUnfinished(prefix, except string) error {
 
 // put writes a file under the name unfinished, and renames it unless ready fails.
 func (f localFolder) put(unfinished, name string, content []byte, ready func() error) error {
-	opened, err := audience.Create(f.path(unfinished), os.O_WRONLY, f.models)
+	file, err := createFile(f.path(unfinished), f.models...)
 	if err != nil {
 		return f.explain(err)
 	}
-	file := diskFile{opened}
 	if _, err = file.Write(content); err == nil {
-		err = opened.Sync()
+		err = file.File.Sync() // it also flushes the drive
 	}
 	if err = errors.Join(err, file.Close()); err == nil {
 		if err := ready(); err != nil {

@@ -209,10 +209,6 @@ func existingAbove(dir string) string {
 }
 
 func (o *dirOutput) Create(attempt string, partition int) (*PartWriter, error) {
-	return o.createPart(attempt, partition, createFile)
-}
-
-func (o *dirOutput) createPart(attempt string, partition int, create createFunc) (*PartWriter, error) {
 	if err := checkPartName(attempt, partition); err != nil {
 		return nil, err
 	}
@@ -221,7 +217,7 @@ func (o *dirOutput) createPart(attempt string, partition int, create createFunc)
 	if strings.HasSuffix(attempt, manifest.QuarantineMark) {
 		models = o.loc.OtherOutputs
 	}
-	file, err := create(filepath.Join(o.staging.dir, name), models...)
+	file, err := createFile(filepath.Join(o.staging.dir, name), models...)
 	if err != nil {
 		return nil, fmt.Errorf("output %s: begin a part: %w", o.path, err)
 	}

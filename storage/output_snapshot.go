@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -73,12 +72,7 @@ func (s snapshot) write(path string) error {
 	for _, name := range slices.Sorted(maps.Keys(s)) {
 		text = fmt.Appendf(text, "%d %d %s\x00", s[name].inode, s[name].writtenNanos, name)
 	}
-	f, err := createFile(path)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(text)
-	return errors.Join(err, f.Sync(), f.Close())
+	return writeFile(path, text)
 }
 
 func readSnapshot(path string) (snapshot, error) {

@@ -58,12 +58,7 @@ func recordPrevious(staging, path string, loc plan.Location) error {
 	if err != nil {
 		return err
 	}
-	f, err := createFile(filepath.Join(staging, previousName))
-	if err != nil {
-		return err
-	}
-	_, err = f.Write([]byte(was))
-	return errors.Join(err, f.Sync(), f.Close())
+	return writeFile(filepath.Join(staging, previousName), []byte(was))
 }
 
 // checkCompatible refuses to append parts that could not be read together with the existing ones.

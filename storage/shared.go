@@ -158,11 +158,13 @@ func sharedOutput(jobID string, loc plan.Location) (*dirOutput, error) {
 type joinedOutput struct{ *dirOutput }
 
 func (o *joinedOutput) Create(attempt string, partition int) (*PartWriter, error) {
-	create := func() (*PartWriter, error) { return o.createPart(attempt, partition, createDurableFile) }
+	create := func() (*PartWriter, error) { return o.dirOutput.Create(attempt, partition) }
 	w, err := withTimeout(o.path, openTimeout, create, func(w *PartWriter) {
 		w.Discard() //nolint:errcheck // the part is no longer needed; it is removed with the staging directory
 	})
-	if isMissing(err) {
+	if err == nil {
+		w.file = durableFile{w.file}
+	} else if isMissing(err) {
 		err = fmt.Errorf("output %s: begin a part: %w", o.path, cmp.Or(o.staging.check(), err))
 	}
 	return w, ofMachine(err)
@@ -200,15 +202,7 @@ func (o *adoptedOutput) Publish(parts []plan.Part, quarantine ...plan.Part) erro
 // for its parts, so a lost name would fail the job. In one process, the job ends with the machine, and the name needs no sync.
 type durableFile struct{ PartFile }
 
-func createDurableFile(path string, models ...string) (PartFile, error) {
-	file, err := createFile(path, models...)
-	if err != nil {
-		return nil, err
-	}
-	return &durableFile{file}, nil
-}
-
-func (f *durableFile) Sync() error {
+func (f durableFile) Sync() error {
 	if err := f.PartFile.Sync(); err != nil {
 		return err
 	}

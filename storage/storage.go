@@ -96,10 +96,11 @@ func OpenRange(ctx context.Context, r plan.FileRange) (File, error) {
 	was, known := parseStamp(r.Stamp)
 	if opened, ok := f.(*openFile); ok && known {
 		listed := &listedFile{openFile: opened, name: r.Path, size: r.Size, was: was}
+		listed.final = strings.HasSuffix(r.Stamp, finalMark)
 		if err := listed.check(opened.Size(), stampOf(opened.opened)); err != nil {
 			return nil, errors.Join(err, opened.Close())
 		}
-		return watched(ctx, asListed(listed, r), r), nil
+		return watched(ctx, listed, r), nil
 	}
 	if f.Size() < r.Size {
 		return nil, errors.Join(cmp.Or(refusePointer(r.Path, f), shorter(r.Path, r.Size, f.Size())), f.Close())

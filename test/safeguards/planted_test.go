@@ -120,7 +120,7 @@ var planted = []file{
 		{"a part is not synced", `err = «w.file.Sync()»`, "nil", simulator},
 	}},
 	{"storage/folder.go", []safeguard{
-		{"the record is not synced", `err = «opened.Sync()»`, "nil", simulator},
+		{"the record is not synced", `err = «file.File.Sync()»`, "nil", simulator},
 	}},
 	{"storage/output_dir.go", []safeguard{
 		{"the manifest is not synced", `err = «f.Sync()»`, "nil", simulator},

@@ -162,7 +162,7 @@ var table = []file{
 		{"fsync of a part", `err = «w.file.Sync()»`, "nil", "TestOutputIsSyncedStepByStep TestLocalOutputIsSynced TestPartOnFailingDisk"},
 	}},
 	{"storage/folder.go", []safeguard{
-		{"fsync of saved results", `err = «opened.Sync()»`, "nil", "worker/internal/saved.TestIsSynced"},
+		{"fsync of saved results", `err = «file.File.Sync()»`, "nil", "worker/internal/saved.TestIsSynced"},
 		{"fsync of their name", `return f.explain(«f.sync()»)`, "nil", "worker/internal/saved.TestIsSynced"},
 		{"fsync of their directories", `if err = «durable.SyncDir(filepath.Dir(dir))»; errors.Is`, "nil", "worker/internal/saved.TestIsSynced"},
 	}},
