@@ -65,39 +65,23 @@ func newManifest(jobID string, names partNames, parts, quarantine []plan.Part) m
 	return manifest.New(jobID, func(i int) string { return names.of(i, len(parts)) }, parts, quarantine)
 }
 
-// nextPart returns the number that follows those of the parts below a directory.
-func nextPart(dir string) (next int, err error) {
-	entries, err := vfs.ReadDir(dir)
-	for _, e := range entries {
-		if n, _, ok := manifest.PartNumber(e.Name()); ok && n < math.MaxInt32 {
+// nextPart returns the number that follows those of the parts in a snapshot.
+func (s snapshot) nextPart() (next int) {
+	for name := range s {
+		if n, _, ok := manifest.PartNumber(path.Base(name)); ok && n < math.MaxInt32 {
 			next = max(next, n+1)
 		}
-		if e.IsDir() {
-			below, err := nextPart(filepath.Join(dir, e.Name()))
-			if err != nil {
-				return 0, err
-			}
-			next = max(next, below)
-		}
 	}
-	return next, err
+	return next
 }
 
 // directoriesOf returns the directories of the parts, each of them after the one that contains it.
 func directoriesOf(m manifest.Manifest) (all []string) {
-	seen := map[string]bool{".": true}
-	var add func(dir string)
-	add = func(dir string) {
-		if !seen[dir] {
-			seen[dir] = true
-			add(path.Dir(dir))
-			all = append(all, dir)
-		}
-	}
 	for _, p := range m.Parts {
-		add(path.Dir(p.Name))
+		all = append(all, parentsOf(p.Name)...)
 	}
-	return all
+	slices.Sort(all)
+	return slices.Compact(all)
 }
 
 // readManifest returns the manifest of a directory. It is empty if there is none, or if another program has written it.

@@ -98,17 +98,11 @@ func checkReadsAll(g *plan.Graph, splits map[int][]plan.Split, dir string, m man
 
 // checkNoQuarantine refuses to replace the only copy of quarantined records, whose input counts as consumed.
 func checkNoQuarantine(ctx context.Context, loc *plan.Location) error {
-	dir, err := FolderAt(ctx, loc.Path)
-	if err != nil {
-		return err
+	text, err := readIn(ctx, loc.Path, quarantineName, 0)
+	if text != nil {
+		return manifest.ErrQuarantined
 	}
-	f, err := dir.Open(ctx, quarantineName)
-	if errors.Is(err, ErrGone) {
-		return nil
-	} else if err != nil {
-		return err
-	}
-	return errors.Join(manifest.ErrQuarantined, f.Close())
+	return err
 }
 
 // realDirectory returns what the results of realFile begin with for the files of an output. It is empty if the output does not exist.

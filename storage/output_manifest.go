@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -88,25 +87,7 @@ func (o *manifestOutput) Vacant() error {
 
 // checkDirectory refuses the paths that a swap refuses too.
 func (o *manifestOutput) checkDirectory() error {
-	info, err := vfs.Lstat(o.path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	} else if err != nil {
-		return fmt.Errorf("output %s: %w", o.path, err)
-	}
-	reason := whyNotSwappable(o.path, info)
-	if reason == "" {
-		reason, err = foreignStaged(o.path)
-	}
-	switch {
-	case err != nil:
-		return fmt.Errorf("output %s: look at what is there: %w", o.path, err)
-	case reason == "":
-		return nil
-	case o.loc.Mode == plan.Create:
-		return manifest.Exists(o.path)
-	}
-	return mayNotChange(o.path, o.loc.Mode, reason)
+	return checkExisting(o.path, o.loc.Mode, func() (string, error) { return foreignStaged(o.path) })
 }
 
 // Reserve implements StoreOutput.

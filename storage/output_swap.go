@@ -222,16 +222,13 @@ func (o *dirOutput) extend(
 	if err != nil {
 		return 0, nil, err
 	}
-	if first, err = nextPart(ready); err != nil {
-		return 0, nil, err
-	}
 	if removal != nil { // after the snapshot, or the merge would take the removed parts for late files
 		if err := o.remove(*removal, ready, linked, m); err != nil {
 			return 0, nil, err
 		}
 	}
 	quarantine, err = o.previousQuarantine(ready)
-	return first, quarantine, err
+	return linked.nextPart(), quarantine, err
 }
 
 // linkSample has the permissions of the files that a trial has linked. One file stands for all with the same ones.

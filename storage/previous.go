@@ -21,26 +21,35 @@ import (
 // Replacing removes a directory with everything in it, so all of that must look like an output. Appending removes
 // nothing, but the directory may hold only files, and directories such as country=DE.
 func checkPrevious(path string, mode plan.Mode) error {
+	return checkExisting(path, mode, func() (string, error) {
+		if mode == plan.Create {
+			return "it exists", nil
+		}
+		return unexpectedEntry(path, mode)
+	})
+}
+
+// checkExisting returns an error if something is at a path that can't be swapped, or for which refuse gives a reason.
+func checkExisting(path string, mode plan.Mode, refuse func() (reason string, _ error)) error {
 	info, err := vfs.Lstat(path)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
+	if errors.Is(err, fs.ErrNotExist) {
 		return nil
-	case err != nil:
+	} else if err != nil {
 		return fmt.Errorf("output %s: %w", path, err)
-	case mode == plan.Create:
-		return manifest.Exists(path)
 	}
 	reason := whyNotSwappable(path, info)
 	if reason == "" {
-		reason, err = unexpectedEntry(path, mode)
+		reason, err = refuse()
 	}
-	if err != nil {
+	switch {
+	case err != nil:
 		return fmt.Errorf("output %s: look at what is there: %w", path, err)
+	case reason == "":
+		return nil
+	case mode == plan.Create:
+		return manifest.Exists(path)
 	}
-	if reason != "" {
-		return mayNotChange(path, mode, reason)
-	}
-	return nil
+	return mayNotChange(path, mode, reason)
 }
 
 func mayNotChange(path string, mode plan.Mode, reason string) error {
