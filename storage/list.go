@@ -18,7 +18,6 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/engine/plan/where"
-	"fletch/internal/files/manifest"
 	"fletch/internal/sys/vfs"
 	"fletch/storage/internal/glob"
 )
@@ -169,7 +168,7 @@ func listDir(ctx context.Context, pattern, path string, conditions []where.Condi
 	if err := w.begin(path); err != nil {
 		return listing{}, listError(err)
 	}
-	if len(w.files) == 0 && filter == nil && !isEmptyOutput(ctx, local{}, filepath.Join(path, manifest.Name)) {
+	if len(w.files) == 0 && filter == nil && !isEmptyOutput(ctx, path) {
 		return listing{}, missingf(pattern, conditions, "input directory %s holds no files%s", pattern, w.whyEmpty(conditions))
 	}
 	return w.listing, nil

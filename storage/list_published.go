@@ -2,12 +2,10 @@ package storage
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
 	"io"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,11 +13,9 @@ import (
 	"syscall"
 
 	"fletch/engine/plan/where"
-	"fletch/internal/files/ledger"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
-	"fletch/storage/internal/glob"
 )
 
 // Any directory may be an output that is committed by manifest, and so have parts that are not published. If its
@@ -98,12 +94,8 @@ func (w *walk) publishedEntries(d directory, parents []fs.FileInfo) (changed boo
 
 // hasManifest reports whether a directory is known to still have a version of its manifest.
 func hasManifest(dir string, version fs.FileInfo) bool {
-	f, info, err := openRevalidated(filepath.Join(dir, manifestName))
-	if err != nil {
-		return false
-	}
-	defer f.Close()
-	return isSameVersion(version, info)
+	info, err := statOpened(filepath.Join(dir, manifestName))
+	return err == nil && isSameVersion(version, info)
 }
 
 func isColumnDirectory(dir string) bool {
@@ -294,49 +286,4 @@ func isSameVersion(a, b fs.FileInfo) bool {
 		return a == b
 	}
 	return vfs.SameFile(a, b) && a.Size() == b.Size() && a.ModTime().Equal(b.ModTime())
-}
-
-// checkPartSizes refuses a part whose size is not the one in the manifest of its output, as after an interrupted copy.
-// Parts may be missing: deleting them is how old data is dropped.
-func (l *listing) checkPartSizes(ctx context.Context, pattern string, t *tables) error {
-	advice := t.option()
-	if strings.HasPrefix(t.op, "fileio.") { // it always sets TablesAsFiles
-		advice = "copy it to another directory"
-	} else if t.in.TablesAsFiles {
-		return nil
-	}
-	bare := withoutOptions(pattern)
-	sizes, outputs := map[string]int64{}, map[string]bool{}
-	for _, f := range l.files {
-		for _, dir := range slices.Concat(ledger.OutputsOf(f.Name), ledger.OutputsOf(f.target)) {
-			sizes[f.Name], sizes[f.target] = f.Size, f.Size
-			wasListed := l.metadata != nil && strings.HasPrefix(dir, glob.Prefix(bare))
-			if !l.noOutput[dir] && (!wasListed || l.metadata[dir+manifestName]) {
-				outputs[dir] = true
-			}
-		}
-	}
-	_, err := listEach(slices.Sorted(maps.Keys(outputs)), maxListings, func(dir string) (none struct{}, _ error) {
-		text, err := readInputManifest(ctx, dir+pattern[len(bare):])
-		for _, p := range manifest.Parse(text).Parts {
-			size, listed := sizes[dir+p.Name]
-			if hasSize := p.Bytes > 0 || p.CRC32C != ""; listed && hasSize && size != p.Bytes {
-				return none, permanentf("input %s has %d bytes, but %s says %d: restore the part (in a clone with "+
-					"Git LFS, run git lfs pull), or delete it; to read it as it is, %s",
-					dir+p.Name, size, manifestName, p.Bytes, advice)
-			}
-		}
-		return none, unlessPermanent(err) // the job may have the right to read only its own prefix
-	})
-	return err
-}
-
-// readInputManifest returns the manifest of a directory, or nil. On a disk, it may be a link, like the parts.
-func readInputManifest(ctx context.Context, dir string) (text []byte, err error) {
-	if schemeOf(dir) == "" {
-		text, _, err = readCurrent(dir + manifestName)
-	} else if text, err = readIn(ctx, dir, manifestName, manifest.MaxBytes); unlessPermanent(err) != nil {
-		text, err = readIn(ctx, dir, manifestName, manifest.MaxBytes) // a commit may have replaced it during the read
-	}
-	return text, err
 }

@@ -11,7 +11,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 	"fletch/storage/content"
 	"fletch/storage/internal/table"
@@ -148,7 +147,7 @@ func list(ctx context.Context, pattern string, filter *consumedFilter, tables *t
 	case err != nil:
 	case len(out.files) > 0:
 		err = tables.checkProvided(ctx, p, pattern, &out)
-	case filter == nil && !isEmptyOutput(ctx, p, fileIn(pattern, manifest.Name)):
+	case filter == nil && !isEmptyOutput(ctx, pattern):
 		err = permanentf("input %s holds no files%s", pattern, out.whyEmpty(tables.in.Where))
 	}
 	return out, err

@@ -105,10 +105,7 @@ func (c *contents) isOrphan(name string, named map[string]bool) bool {
 
 // namesIn returns the names of the parts in a manifest, of its list of consumed files, and of its ledger's pages.
 func namesIn(m manifest.Manifest) map[string]bool {
-	named := make(map[string]bool, len(m.Parts))
-	for _, p := range m.Parts {
-		named[p.Name] = true
-	}
+	named := m.PartSet()
 	if m.Consumed != nil {
 		named[m.Consumed.Name] = true
 	}

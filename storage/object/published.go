@@ -4,13 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
 	"fletch/engine/plan"
 	"fletch/engine/plan/where"
-	"fletch/fault"
 	"fletch/internal/files/manifest"
 	"fletch/storage/object/retry"
 )
@@ -156,26 +154,9 @@ func (l *listing) means(key string) bool {
 
 // content returns an object and its version, or nil if there is none.
 func (l *listing) content(ctx context.Context, key string) (text []byte, version string, err error) {
-	for range maxListings {
-		is, err := l.client.Stat(ctx, key)
-		if errors.Is(err, ErrNotFound) {
-			return nil, "", nil
-		}
-		if err != nil {
-			return nil, "", err
-		}
-		if is.Size > manifest.MaxBytes {
-			return nil, "", retry.Permanentf("%v has %d bytes, more than Fletch writes there", l.name.with(key), is.Size)
-		}
-		text := make([]byte, is.Size)
-		s := newSource(ctx, l.client, key, is.Version, plan.FileRange{Path: l.name.with(key).String(), Length: is.Size, Size: is.Size})
-		_, err = s.ReadAt(text, 0)
-		if err = errors.Join(err, s.Close()); err == nil {
-			return text, is.Version, nil
-		}
-		if fault.ClassOf(err) != fault.User { // otherwise it was replaced or removed meanwhile
-			return nil, "", err
-		}
+	text, version, err = (&output{client: l.client, name: l.name}).read(ctx, key)
+	if errors.Is(err, ErrNotFound) {
+		return nil, "", nil
 	}
-	return nil, "", fmt.Errorf("%v changes all the time", l.name.with(key))
+	return text, version, err
 }

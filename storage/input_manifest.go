@@ -1,0 +1,90 @@
+package storage
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"fletch/internal/files/ledger"
+	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
+	"fletch/storage/internal/glob"
+)
+
+// checkPartSizes refuses a part whose size is not the one in the manifest of its output, as after an interrupted copy.
+// Parts may be missing: deleting them is how old data is dropped.
+func (l *listing) checkPartSizes(ctx context.Context, pattern string, t *tables) error {
+	advice := t.option()
+	if strings.HasPrefix(t.op, "fileio.") { // it always sets TablesAsFiles
+		advice = "copy it to another directory"
+	} else if t.in.TablesAsFiles {
+		return nil
+	}
+	bare := withoutOptions(pattern)
+	sizes, outputs := map[string]int64{}, map[string]bool{}
+	for _, f := range l.files {
+		for _, dir := range slices.Concat(ledger.OutputsOf(f.Name), ledger.OutputsOf(f.target)) {
+			sizes[f.Name], sizes[f.target] = f.Size, f.Size
+			wasListed := l.metadata != nil && strings.HasPrefix(dir, glob.Prefix(bare))
+			if !l.noOutput[dir] && (!wasListed || l.metadata[dir+manifestName]) {
+				outputs[dir] = true
+			}
+		}
+	}
+	_, err := listEach(slices.Sorted(maps.Keys(outputs)), maxListings, func(dir string) (none struct{}, _ error) {
+		text, err := readInputManifest(ctx, dir+pattern[len(bare):])
+		for _, p := range manifest.Parse(text).Parts {
+			size, listed := sizes[dir+p.Name]
+			if hasSize := p.Bytes > 0 || p.CRC32C != ""; listed && hasSize && size != p.Bytes {
+				return none, permanentf("input %s has %d bytes, but %s says %d: restore the part (in a clone with "+
+					"Git LFS, run git lfs pull), or delete it; to read it as it is, %s",
+					dir+p.Name, size, manifestName, p.Bytes, advice)
+			}
+		}
+		return none, unlessPermanent(err) // the job may have the right to read only its own prefix
+	})
+	return err
+}
+
+// readInputManifest returns the manifest of a directory, or nil. On a disk, it may be a link, like the parts.
+func readInputManifest(ctx context.Context, dir string) (text []byte, err error) {
+	if schemeOf(dir) == "" {
+		text, _, err = readCurrent(dir + manifestName)
+	} else if text, err = readIn(ctx, dir, manifestName, manifest.MaxBytes); unlessPermanent(err) != nil {
+		text, err = readIn(ctx, dir, manifestName, manifest.MaxBytes) // a commit may have replaced it during the read
+	}
+	return text, err
+}
+
+// isEmptyOutput reports whether a manifest says that a directory has no parts. That happens if a job with sink.By wrote
+// no records. Such a directory is a valid empty input; any other directory without files is an error.
+func isEmptyOutput(ctx context.Context, dir string) bool {
+	m := manifest.Parse(peekManifest(ctx, dir, manifest.MaxBytes))
+	return m.Job != "" && len(m.Parts) == 0
+}
+
+// IsOwnPart reports whether a file is known to be a part of an output that Fletch has written. It is not an API.
+func IsOwnPart(ctx context.Context, name string) bool {
+	name, options := plan.SplitOptions(name)
+	if _, _, isPart := manifest.PartNumber(path.Base(name)); !isPart {
+		return false
+	}
+	dir := cmp.Or(ledger.OutputsOf(name)[0], ".")
+	return string(peekManifest(ctx, dir+options, int64(len(manifest.Beginning)))) == manifest.Beginning
+}
+
+// peekManifest returns as much of the beginning of a directory's manifest as it can read, from any provider.
+func peekManifest(ctx context.Context, dir string, maxBytes int64) []byte {
+	dir, options := plan.SplitOptions(dir)
+	f, err := Open(ctx, strings.TrimSuffix(dir, "/")+"/"+manifestName+options)
+	if err != nil {
+		return nil
+	}
+	defer f.Close()
+	text, _ := io.ReadAll(io.NewSectionReader(f, 0, min(f.Size(), maxBytes))) //nolint:errcheck // then it is too short
+	return text
+}
