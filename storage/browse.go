@@ -34,24 +34,19 @@ func Browse(ctx context.Context, prefix, options, after string, most int) (found
 	if err != nil {
 		return nil, err
 	}
-	var more bool
-	if b, ok := p.(browser); ok {
-		found, more, err = b.Browse(ctx, strings.TrimSuffix(bucketOf(prefix)+"/?"+options, "?"), prefix, after, most)
-	} else {
-		list := providedTree{provider: p}.List
-		if _, isLocal := p.(local); isLocal {
-			list = diskTree{}.List
-		}
-		files, cut, failed := list(ctx, prefix, most)
-		for _, f := range files {
-			found = append(found, Object{Info: Info{Name: f.Name, Size: f.Size}})
-		}
-		more, err = cut, failed
+	list := providedTree{p, strings.TrimSuffix(bucketOf(prefix)+"/?"+options, "?"), after}.List
+	if _, isLocal := p.(local); isLocal {
+		list = diskTree{}.List
 	}
+	files, more, err := list(ctx, prefix, most)
 	if more && err == nil {
 		return nil, permanentf("%s has more than %d files: remove the outdated ones", prefix, most)
 	}
-	found = slices.DeleteFunc(found, func(o Object) bool { return o.Name <= after || strings.Contains(o.Name[len(prefix):], "/") })
+	for _, f := range files {
+		if f.Name > after && !strings.Contains(f.Name[len(prefix):], "/") {
+			found = append(found, Object{Info: Info{Name: f.Name, Size: f.Size}, Version: f.Version})
+		}
+	}
 	slices.SortFunc(found, func(a, b Object) int { return cmp.Compare(a.Name, b.Name) })
 	return found, err
 }

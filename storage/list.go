@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -16,8 +15,8 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
-	"fletch/engine/plan"
 	"fletch/engine/plan/where"
+	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 	"fletch/storage/internal/glob"
 )
@@ -114,18 +113,33 @@ func (local) list(ctx context.Context, pattern string, conditions []where.Condit
 	if err := checkPartitionSpelling(path); err != nil {
 		return listing{}, err
 	}
-	info, err := statCurrent(path)
-	switch {
+	w := walk{listing: listing{base: path}, ctx: ctx, where: conditions, filter: filter}
+	switch info, err := statCurrent(path); {
 	case err == nil && info.IsDir():
-		return listDir(ctx, pattern, path, conditions, filter)
 	case err == nil:
 		return listFile(pattern, path, info, filter)
 	case !isMissing(err):
 		return listing{}, listError(err)
 	case !glob.Is(path):
 		return listing{}, cmp.Or(refuseAnnexLink(path), missingf(pattern, nil, "input %s does not exist", pattern))
+	case !doublestar.ValidatePattern(path):
+		return listing{}, permanentf("input %s is not a valid glob: check its brackets and braces", pattern)
+	default:
+		w.base, w.glob = doublestar.SplitPattern(path)
+		if _, err := statCurrent(w.base); isMissing(err) {
+			return listing{}, missingf(pattern, nil, "input %s: directory %s does not exist", pattern, w.base)
+		}
 	}
-	return listGlob(ctx, pattern, path, conditions, filter)
+	switch err := w.run(); {
+	case err != nil:
+		return listing{}, listError(err)
+	case len(w.files) > 0 || filter != nil || w.glob == "" && isEmptyOutput(ctx, path):
+		return w.listing, nil
+	case w.glob == "":
+		return listing{}, missingf(pattern, conditions, "input directory %s holds no files%s", pattern, w.whyEmpty(conditions))
+	}
+	return w.listing, missingf(pattern, conditions, "no file matches the input %s%s (* stays within a directory, ** does not)",
+		pattern, w.whyEmpty(conditions))
 }
 
 func listFile(pattern, path string, info fs.FileInfo, filter *consumedFilter) (listing, error) {
@@ -163,55 +177,27 @@ func realPath(path string) (string, error) {
 	return vfs.EvalSymlinks(path)
 }
 
-func listDir(ctx context.Context, pattern, path string, conditions []where.Condition, filter *consumedFilter) (listing, error) {
-	w := walk{listing: listing{base: path}, ctx: ctx, where: conditions, filter: filter, named: glob.New("")}
-	if err := w.begin(path); err != nil {
-		return listing{}, listError(err)
-	}
-	if len(w.files) == 0 && filter == nil && !isEmptyOutput(ctx, path) {
-		return listing{}, missingf(pattern, conditions, "input directory %s holds no files%s", pattern, w.whyEmpty(conditions))
-	}
-	return w.listing, nil
-}
-
-func listGlob(ctx context.Context, pattern, path string, conditions []where.Condition, filter *consumedFilter) (listing, error) {
-	if !doublestar.ValidatePattern(path) {
-		return listing{}, permanentf("input %s is not a valid glob: check its brackets and braces", pattern)
-	}
-	base, rest := doublestar.SplitPattern(path)
-	w := walk{listing: listing{base: base, glob: rest}, ctx: ctx, where: conditions, filter: filter, named: glob.New(rest)}
-	if _, err := statCurrent(base); isMissing(err) {
-		return listing{}, missingf(pattern, nil, "input %s: directory %s does not exist", pattern, base)
-	}
-	if err := w.begin(base); err != nil {
-		return listing{}, listError(err)
-	}
-	if len(w.files) == 0 && filter == nil {
-		return w.listing, missingf(pattern, conditions, "no file matches the input %s%s (* stays within a directory, ** does not)",
-			pattern, w.whyEmpty(conditions))
-	}
-	return w.listing, nil
-}
-
 // whyEmpty returns the end of the message for an input without files.
-func (l *listing) whyEmpty(conditions []where.Condition) string {
-	if l.left == 0 {
-		return whose(conditions)
+func (l *listing) whyEmpty(conditions []where.Condition) (text string) {
+	joint := " in directories that can have "
+	for i := range conditions {
+		text += joint + conditions[i].String()
+		joint = " and "
 	}
-	return whose(conditions) + fmt.Sprintf(" except %d that are left out, such as %s: hidden files, and files that tools leave next to data, are read only if the pattern names them",
-		l.left, l.example)
+	if l.left > 0 {
+		text += fmt.Sprintf(" except %d that are left out, such as %s: hidden files, and files that tools leave next to data, "+
+			"are read only if the pattern names them", l.left, l.example)
+	}
+	return text
 }
 
-// whose adds a note to such a message that conditions may exclude all directories.
-func whose(conditions []where.Condition) string {
-	if len(conditions) == 0 {
-		return ""
+// missingf returns the error for a pattern that matches no file on this machine. If there are conditions, they may be
+// the cause instead.
+func missingf(pattern string, conditions []where.Condition, format string, args ...any) error {
+	if len(conditions) > 0 {
+		return permanentf(format, args...)
 	}
-	var all []string
-	for i := range conditions {
-		all = append(all, conditions[i].String())
-	}
-	return " in directories that can have " + strings.Join(all, " and ")
+	return permanentf("%s%.0w", fmt.Sprintf(format, args...), &plan.MissingInputError{Pattern: pattern})
 }
 
 // checkReadable finds missing permissions now, instead of in the middle of the job.

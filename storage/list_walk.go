@@ -39,13 +39,15 @@ type directory struct {
 	shared bool   // see isShared
 }
 
-func (w *walk) begin(path string) error {
-	target, err := realPath(path)
+// run walks the base of the listing.
+func (w *walk) run() error {
+	target, err := realPath(w.base)
 	if err != nil {
 		return err
 	}
+	w.named = glob.New(w.glob)
 	w.directories, w.noOutput = map[string]bool{}, map[string]bool{}
-	return w.dir(directory{path: path, target: target}, nil)
+	return w.dir(directory{path: w.base, target: target}, nil)
 }
 
 // dir walks one directory. parents are the directories above it.

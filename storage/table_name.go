@@ -75,7 +75,7 @@ func treeOf(name string) (table.Tree, error) {
 	case local:
 		return diskTree{}, nil
 	case browser:
-		return providedTree{p, name}, nil
+		return providedTree{provider: p, pattern: name}, nil
 	}
 	return nil, err
 }

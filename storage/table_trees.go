@@ -9,7 +9,6 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/internal/sys/vfs"
-	"fletch/storage/internal/glob"
 	"fletch/storage/internal/table"
 )
 
@@ -55,8 +54,8 @@ func (diskTree) List(ctx context.Context, prefix string, enough int) (files []ta
 }
 
 func (diskTree) Walk(ctx context.Context, dir string, enough int) (files []table.File, more bool, err error) {
-	w := walk{ctx: ctx, named: glob.New(""), limit: enough}
-	if err := w.begin(dir); err != nil {
+	w := walk{listing: listing{base: dir}, ctx: ctx, limit: enough}
+	if err := w.run(); err != nil {
 		return nil, errors.Is(err, errEnough), listError(err)
 	}
 	for _, f := range w.files {
@@ -81,12 +80,13 @@ type browser interface {
 type providedTree struct {
 	provider Provider
 	pattern  string // any in the bucket, for its options
+	after    string // List may leave out the names up to this one
 }
 
 func (t providedTree) List(ctx context.Context, prefix string, enough int) (files []table.File, more bool, err error) {
 	var found []Object
 	if b, ok := t.provider.(browser); ok {
-		found, more, err = b.Browse(ctx, t.pattern, prefix, "", enough)
+		found, more, err = b.Browse(ctx, t.pattern, prefix, t.after, enough)
 	} else {
 		var infos []Info
 		infos, err = t.provider.List(ctx, prefix[:strings.LastIndexByte(prefix, '/')])

@@ -119,7 +119,8 @@ func (t *tables) checkProvided(ctx context.Context, p Provider, pattern string, 
 	for _, f := range l.files {
 		in.Files = append(in.Files, table.File{Name: f.Name, Size: f.Size})
 	}
-	notData, err := t.check(ctx, t.checker(bucketOf(bare)+"?"+options, providedTree{p, pattern}), pattern, in)
+	c := t.checker(bucketOf(bare)+"?"+options, providedTree{provider: p, pattern: pattern})
+	notData, err := t.check(ctx, c, pattern, in)
 	l.leaveOutAll(func(i int) bool { return notData[l.files[i].Name] })
 	return err
 }
