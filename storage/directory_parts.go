@@ -138,19 +138,14 @@ const maxList = plan.MaxFiles * 8 << 10
 // returns the lists, which assemble checks in their place.
 func (o *dirOutput) expandLists(parts []plan.Part) (files []plan.Part, directories []string, err error) {
 	for _, p := range parts {
-		name, isList := strings.CutSuffix(p.Name, plan.ListMark)
-		if !isList {
+		if !strings.HasSuffix(p.Name, plan.ListMark) {
 			files, directories = append(files, p), append(directories, "")
 			continue
 		}
 		if p.Files == 0 {
 			continue
 		}
-		path, err := o.staged(name)
-		if err != nil {
-			return nil, nil, err
-		}
-		listed, err := readList(path, p.CRC32C)
+		listed, err := o.readList(p)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -164,25 +159,22 @@ func (o *dirOutput) expandLists(parts []plan.Part) (files []plan.Part, directori
 	return files, directories, nil
 }
 
-// checkEmptyList returns an error if a part without files had a list, and that is gone.
-func (o *dirOutput) checkEmptyList(p plan.Part) error {
-	if p.CRC32C == 0 {
-		return nil
+// readList returns the files in the list of a part. Even for a part without files, it fails if that had a list which is
+// gone.
+func (o *dirOutput) readList(p plan.Part) (listed []directoryPart, err error) {
+	if p.Files == 0 && p.CRC32C == 0 {
+		return nil, nil
 	}
 	path, err := o.staged(strings.TrimSuffix(p.Name, plan.ListMark))
-	if err == nil {
-		_, err = readList(path, p.CRC32C)
+	if err != nil {
+		return nil, err
 	}
-	return err
-}
-
-func readList(path string, sum uint32) (listed []directoryPart, err error) {
 	text, err := vfs.ReadRegular(path, maxList)
 	if err != nil {
 		return nil, err
 	}
-	if is := crc32.Checksum(text, castagnoli); is != sum {
-		return nil, permanentf("%s has the checksum %08x, but was committed with %08x", path, is, sum)
+	if is := crc32.Checksum(text, castagnoli); is != p.CRC32C {
+		return nil, permanentf("%s has the checksum %08x, but was committed with %08x", path, is, p.CRC32C)
 	}
 	for d := json.NewDecoder(bytes.NewReader(text)); d.More(); {
 		var p directoryPart

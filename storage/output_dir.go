@@ -426,7 +426,7 @@ func (o *dirOutput) assemble(ready string, m manifest.Manifest, parts, quarantin
 	for i, p := range parts {
 		var err error
 		if p.Count() == 0 { // only now that ready exists, so that both are in the same staging directory
-			err = o.checkEmptyList(p)
+			_, err = o.readList(p)
 		} else {
 			err = o.place(p, filepath.Join(ready, m.Parts[i].Name))
 		}

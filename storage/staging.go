@@ -68,16 +68,11 @@ func processStagings(path string) (all []*staging, _ error) {
 		if seen[id] || !nameForm.MatchString(id) || strings.HasSuffix(id, deadSuffix) {
 			continue
 		}
-		if s := processStaging(path, id); exact || s.exists() {
+		if s := processStaging(path, id); exact || s.find(".") == nil {
 			all, seen[id] = append(all, s), true
 		}
 	}
 	return all, err
-}
-
-func (s *staging) exists() bool {
-	_, err := vfs.Lstat(s.dir)
-	return err == nil
 }
 
 func reservationOf(path, job string) *staging {

@@ -225,8 +225,8 @@ var table = []file{
 		{"a merge that is complete", `«merged» || failed`, "false", "TestRemovalOfStagingIsNotMerged"},
 	}},
 	{"storage/directory_parts.go", []safeguard{
-		{"the list of an empty result", `if «p.CRC32C == 0» {`, "true", "TestStalePublisherOfNothing"},
-		{"a damaged list", `if is := crc32.Checksum(text, castagnoli); «is != sum» {`, "false", "TestDirectoriesAreChecked"},
+		{"the list of an empty result", `if p.Files == 0 && «p.CRC32C == 0» {`, "true", "TestStalePublisherOfNothing"},
+		{"a damaged list", `if is := crc32.Checksum(text, castagnoli); «is != p.CRC32C» {`, "false", "TestDirectoriesAreChecked"},
 		{"a directory outside of the output", `if !nameForm.MatchString(p.Part.Name) || «!filepath.IsLocal(p.Directory)» {`, "false", "TestDirectoriesAreChecked"},
 	}},
 	{"storage/previous.go", []safeguard{
