@@ -136,7 +136,7 @@ func (c *client) Put(ctx context.Context, key string, content []byte, when objec
 
 // Delete implements object.Client.
 func (c *client) Delete(ctx context.Context, keys ...string) error {
-	return object.ForEach(ctx, keys, object.Parallel, func(ctx context.Context, key string) error { return c.delete(ctx, key, nil) })
+	return object.ForEach(ctx, keys, object.Parallel, func(ctx context.Context, key string) error { return c.deleteIf(ctx, key, nil) })
 }
 
 // DeleteVersion implements object.Client.
@@ -144,16 +144,11 @@ func (c *client) DeleteVersion(ctx context.Context, key, version string) error {
 	return c.deleteIf(ctx, key, has(version))
 }
 
-// deleteIf does nothing if the condition does not hold.
+// deleteIf does nothing if the condition does not hold. Nil always holds.
 func (c *client) deleteIf(ctx context.Context, key string, when *blob.AccessConditions) error {
-	err := c.delete(ctx, key, &blob.DeleteOptions{AccessConditions: when})
-	return object.Ignore(err, object.ErrChanged)
-}
-
-func (c *client) delete(ctx context.Context, key string, options *blob.DeleteOptions) error {
 	err := c.do(ctx, toDelete, key, func(ctx context.Context) error {
-		_, err := c.container.NewBlobClient(key).Delete(ctx, options)
+		_, err := c.container.NewBlobClient(key).Delete(ctx, &blob.DeleteOptions{AccessConditions: when})
 		return err
 	})
-	return object.Ignore(err, object.ErrNotFound)
+	return object.Ignore(object.Ignore(err, object.ErrNotFound), object.ErrChanged)
 }

@@ -77,40 +77,30 @@ func (c *client) Put(ctx context.Context, key string, content []byte, when objec
 	} else if when.Version != "" {
 		query.Set("ifGenerationMatch", when.Version)
 	}
-	body, kind, err := related(map[string]string{"name": key, "crc32c": sum(content)}, content)
-	if err != nil {
-		return "", err
-	}
+	body, kind := related(map[string]string{"name": key, "crc32c": sum(content)}, content)
 	var stored resource
 	r := request{method: http.MethodPost, path: "/upload" + c.objects(), query: query, header: map[string]string{"Content-Type": kind}, body: body,
 		key: key, right: mayWrite}
-	err = c.get(ctx, r, json.Unmarshal, &stored)
+	err := c.get(ctx, r, json.Unmarshal, &stored)
 	return stored.Generation, err
 }
 
 // related returns an object and what the store has to know of it as the body of one request, and its type. The store compares the checksum before
 // it stores anything.
-func related(about map[string]string, content []byte) (body []byte, kind string, err error) {
+//
+//nolint:errcheck // strings always encode, and a bytes.Buffer accepts all writes
+func related(about map[string]string, content []byte) (body []byte, kind string) {
 	var b bytes.Buffer
 	parts := multipart.NewWriter(&b)
-	text, err := json.Marshal(about)
-	if err != nil {
-		return nil, "", err
+	add := func(kind string, text []byte) {
+		w, _ := parts.CreatePart(textproto.MIMEHeader{"Content-Type": {kind}})
+		w.Write(text)
 	}
-	for _, part := range []struct {
-		kind string
-		text []byte
-	}{{"application/json; charset=UTF-8", text}, {binaryType, content}} {
-		w, err := parts.CreatePart(textproto.MIMEHeader{"Content-Type": {part.kind}})
-		if err != nil {
-			return nil, "", err
-		}
-		if _, err := w.Write(part.text); err != nil {
-			return nil, "", err
-		}
-	}
-	err = parts.Close()
-	return b.Bytes(), "multipart/related; boundary=" + parts.Boundary(), err
+	text, _ := json.Marshal(about)
+	add("application/json; charset=UTF-8", text)
+	add(binaryType, content)
+	parts.Close()
+	return b.Bytes(), "multipart/related; boundary=" + parts.Boundary()
 }
 
 const binaryType = "application/octet-stream"

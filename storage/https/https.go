@@ -82,17 +82,14 @@ func (provider) OpenRange(ctx context.Context, r plan.FileRange) (storage.File, 
 	if v := parseVersion(r.Stamp); v.whole {
 		return newWhole(ctx, r.Path, v)
 	}
-	return object.ReadAhead(ctx, parts{}, r.Stamp, r), nil
+	return object.ReadAhead(ctx, provider{}, r.Stamp, r), nil
 }
 
 // Expect implements storage.Versioned. There are never many files, because each has to be named.
 func (provider) Expect(ctx context.Context, _ []plan.FileRange) context.Context { return ctx }
 
-// parts is an object.Getter for files on a server that supports range requests.
-type parts struct{}
-
-// Get implements object.Getter.
-func (parts) Get(ctx context.Context, name, version string, offset, length int64) (body io.ReadCloser, err error) {
+// Get implements object.Getter, for files on a server that supports range requests.
+func (provider) Get(ctx context.Context, name, version string, offset, length int64) (body io.ReadCloser, err error) {
 	err = retry.Do(ctx, serverOf(name), func(ctx context.Context) error {
 		body, err = get(ctx, name, parseVersion(version), offset, length)
 		return err

@@ -117,8 +117,7 @@ func (o *output) writeConsumed(ctx context.Context, change *consumed.Change, m m
 		old = io.NewSectionReader(f, 0, math.MaxInt64)
 	}
 	name := consumedName(o.jobID)
-	complete := func(c committed) error { return o.complete(afterReserve(), o.key(name), c, Condition{}) }
-	err = o.writeObject(o.key(name), complete, func(w io.Writer) (err error) {
+	err = o.writeObject(o.key(name), func(w io.Writer) (err error) {
 		next, err = change.Apply(w, name, o.jobID, old, m)
 		return err
 	})
@@ -136,8 +135,7 @@ func (o *output) writePages(ctx context.Context, commit *ledger.Commit, added ma
 		if _, exists := there.files[name]; exists {
 			continue
 		}
-		complete := func(c committed) error { return o.complete(afterReserve(), o.key(name), c, Condition{}) }
-		err := o.writeObject(o.key(name), complete, func(w io.Writer) error {
+		err := o.writeObject(o.key(name), func(w io.Writer) error {
 			_, err := w.Write(p.Content)
 			return err
 		})

@@ -16,7 +16,7 @@ import (
 type folder struct {
 	name
 	client Client
-	small  *output // remembers the files of Load and Swap
+	small  *output // reads files, and remembers those of Load and Swap
 }
 
 // Folder implements storage.FolderProvider.
@@ -61,7 +61,7 @@ func (f folder) Some(ctx context.Context) (names []string, _ error) {
 }
 
 func (f folder) Get(ctx context.Context, file storage.Info) ([]byte, error) {
-	content, err := readBytes(ctx, f.client, f.name, Object{Key: f.key + file.Name}, 0, file.Size)
+	content, err := f.small.bytes(ctx, Object{Key: f.key + file.Name}, 0, file.Size)
 	if errors.Is(err, ErrNotFound) {
 		return nil, storage.ErrGone
 	}
@@ -172,7 +172,7 @@ func (o *folderObject) Size() int64 { return o.is.Size }
 func (*folderObject) Close() error { return nil }
 
 func (o *folderObject) ReadAt(p []byte, offset int64) (int, error) {
-	text, err := readBytes(o.ctx, o.folder.client, o.folder.name, o.is, offset, max(min(int64(len(p)), o.is.Size-offset), 0))
+	text, err := o.folder.small.bytes(o.ctx, o.is, offset, max(min(int64(len(p)), o.is.Size-offset), 0))
 	if errors.Is(err, ErrNotFound) || err == nil && len(text) < len(p) {
 		return copy(p, text), io.EOF
 	}

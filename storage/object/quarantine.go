@@ -68,9 +68,7 @@ func (o *output) stageQuarantine(
 	if len(parts) == 0 && !earlier.cut || m.Quarantine == nil {
 		return nil
 	}
-	key := o.stagedQuarantine(m)
-	complete := func(c committed) error { return o.complete(afterReserve(), key, c, Condition{}) }
-	return o.writeObject(key, complete, func(w io.Writer) error {
+	return o.writeObject(o.stagedQuarantine(m), func(w io.Writer) error {
 		if earlier.copy != nil {
 			if err := earlier.copy(w); err != nil {
 				return err
@@ -143,9 +141,8 @@ func (o *output) publishQuarantine(ctx context.Context, m manifest.Manifest) err
 		return nil
 	}
 	staged := o.stagedQuarantine(m)
-	replace := func(c committed) error { return o.replaceQuarantine(afterReserve(), c) }
 	for tries := 0; ; tries++ {
-		err := o.writeObject(o.key(manifest.QuarantineName), replace, func(w io.Writer) error {
+		err := o.writeObject(o.key(manifest.QuarantineName), func(w io.Writer) error {
 			_, err := o.copy(ctx, w, staged, m.Quarantine.Bytes)
 			return err
 		})
@@ -215,19 +212,21 @@ func (o *output) quarantineVersion(ctx context.Context) (string, error) {
 	return is.Version, err
 }
 
-// writeObject uploads an object of any size, and lets complete make it visible. If that fails, the object stays as it is.
-func (o *output) writeObject(key string, complete func(committed) error, write func(io.Writer) error) error {
-	f := o.newFile(key)
+// writeObject uploads an object of any size, and makes it visible. If that fails, the object stays as it is.
+func (o *output) writeObject(key string, write func(io.Writer) error) error {
+	f, isQuarantine := o.newFile(key), key == o.key(manifest.QuarantineName)
 	var c committed
 	err := write(f)
 	if err == nil {
 		c, err = f.flush()
 	}
-	if err == nil {
-		err = complete(c)
+	if err == nil && isQuarantine {
+		err = o.replaceQuarantine(afterReserve(), c)
+	} else if err == nil {
+		err = o.complete(afterReserve(), key, c, Condition{})
 	}
 	err = errors.Join(err, f.Close())
-	if err != nil && key == o.key(manifest.QuarantineName) { // clean can't tell whose upload this is once the reservation is gone
+	if err != nil && isQuarantine { // clean can't tell whose upload this is once the reservation is gone
 		err = errors.Join(err, f.abandon())
 	}
 	return err

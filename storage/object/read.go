@@ -62,26 +62,21 @@ func (o *output) write(ctx context.Context, key string, text []byte, when Condit
 }
 
 // bytes returns length bytes of an object.
-func (o *output) bytes(ctx context.Context, is Object, offset, length int64) ([]byte, error) {
-	return readBytes(ctx, o.client, o.name, is, offset, length)
-}
-
-// readBytes returns length bytes of an object in the bucket of n.
-func readBytes(ctx context.Context, client Client, n name, is Object, offset, length int64) (text []byte, err error) {
+func (o *output) bytes(ctx context.Context, is Object, offset, length int64) (text []byte, err error) {
 	text = make([]byte, length)
 	if length == 0 {
 		return text, nil
 	}
 	for range maxReads {
 		var r io.ReadCloser
-		if r, err = client.Get(ctx, is.Key, is.Version, offset, length); err != nil {
+		if r, err = o.client.Get(ctx, is.Key, is.Version, offset, length); err != nil {
 			return nil, err
 		}
 		if _, err = io.ReadFull(r, text); errors.Join(err, r.Close()) == nil {
 			return text, nil
 		}
 	}
-	return nil, fmt.Errorf("read %s: %w", n.with(is.Key), err)
+	return nil, fmt.Errorf("read %s: %w", o.name.with(is.Key), err)
 }
 
 // copy writes the first bytes of an object to w, and returns their checksum.
