@@ -63,10 +63,7 @@ func (f localFolderFile) Commit() error { return f.folder.explain(f.Close()) }
 
 func (f localFolderFile) Discard() error {
 	f.Close() //nolint:errcheck // its content is not needed, and Commit may have closed it
-	if err := vfs.Remove(f.Name()); !isGone(err) {
-		return f.folder.explain(err)
-	}
-	return nil
+	return f.folder.explain(f.Remove())
 }
 
 func (f localFolder) Open(_ context.Context, name string) (File, error) {

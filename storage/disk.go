@@ -33,7 +33,7 @@ func writeFile(path string, content []byte) error {
 func (f diskFile) Sync() error { return vfs.SyncToDrive(f.File) }
 
 func (f diskFile) Remove() error {
-	if err := vfs.Remove(f.Name()); err != nil && !isMissing(err) {
+	if err := vfs.Remove(f.Name()); !isMissing(err) && !isGone(err) {
 		return err
 	}
 	return nil

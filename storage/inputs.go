@@ -192,7 +192,7 @@ func (l *InputListing) split(ctx context.Context, omits func(*listedSource, *fil
 		if omitted := func(f file) bool { return omits(s, &f) }; slices.ContainsFunc(read.files, omitted) {
 			read.files = slices.DeleteFunc(slices.Clone(read.files), omitted)
 		}
-		cut, found, err := read.split(ctx, s.node.Source, sizingOf(l.graph))
+		cut, found, err := read.split(ctx, s.node.Source, l.graph)
 		if setFound(s.node, found); s.node.Source.OnlyNew {
 			markFinal(cut)
 		}
@@ -212,7 +212,7 @@ func splitTable(ctx context.Context, g *plan.Graph, n *plan.Node, files []plan.F
 		s.files[i] = file{Info: Info{Name: f.Path, Size: f.Size}, version: f.Stamp, detail: f.Detail}
 	}
 	s.found.Bytes = 0
-	cut, found, err := s.split(ctx, n.Source, sizingOf(g))
+	cut, found, err := s.split(ctx, n.Source, g)
 	setFound(n, found)
 	return cut, err
 }

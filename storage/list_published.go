@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -247,7 +245,7 @@ func (s stagedState) published(dir string, m manifest.Manifest) func(name string
 // readCurrent reads a file that other machines replace. The results are nil if there is none.
 func readCurrent(path string) (text []byte, info fs.FileInfo, err error) {
 	for range maxSwaps {
-		if text, info, err = readRevalidated(path); !errors.Is(err, syscall.ESTALE) {
+		if text, info, err = readRevalidated(path, manifest.MaxBytes); !errors.Is(err, syscall.ESTALE) {
 			break
 		}
 	}
@@ -255,29 +253,6 @@ func readCurrent(path string) (text []byte, info fs.FileInfo, err error) {
 		return nil, nil, nil
 	}
 	return text, info, err
-}
-
-func readRevalidated(path string) ([]byte, fs.FileInfo, error) {
-	f, info, err := openRevalidated(path)
-	if err != nil {
-		return nil, nil, err
-	}
-	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, manifest.MaxBytes))
-	return text, info, err
-}
-
-func openRevalidated(path string) (vfs.File, fs.FileInfo, error) {
-	f, err := vfs.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
-	if err != nil {
-		return nil, nil, err
-	}
-	vfs.Revalidate(f)
-	info, err := f.Stat()
-	if err != nil {
-		return nil, nil, errors.Join(err, f.Close())
-	}
-	return f, info, nil
 }
 
 // isSameVersion reports whether two results of stat, which may be nil, describe the same content.

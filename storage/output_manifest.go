@@ -59,7 +59,7 @@ type manifestOutput struct {
 	loc  plan.Location
 }
 
-func newManifestOutput(jobID, path string, loc plan.Location) (*manifestOutput, error) {
+func newManifestOutput(jobID, path string, loc plan.Location) (ManifestOutput, error) {
 	if openManifestOutput == nil {
 		return nil, permanentf("output %s is committed by manifest, which this program can't do: "+
 			"run the job with package local or on a cluster", path)

@@ -51,7 +51,7 @@ func foreignStaged(dir string) (reason string, _ error) {
 }
 
 // reservedByManifest returns a job's view of an output that a commit by manifest may have reserved, or else nil.
-func reservedByManifest(jobID, path string) (*manifestOutput, error) {
+func reservedByManifest(jobID, path string) (ManifestOutput, error) {
 	entries, err := readStaging(path)
 	if err != nil && !isUnseen(err) {
 		return nil, ofMachine(fmt.Errorf("output %s: %w", path, err))

@@ -55,15 +55,12 @@ func lastingStagings(path string) (ids []string, _ error) {
 			ids = append(ids, holder.Name())
 		}
 	}
-	all, err := processStagings(path)
-	if err != nil && !isMissing(err) {
-		return nil, err
-	}
+	all, err := swappingJobs(path)
 	for _, s := range all {
 		// A directory with a lock is swept once its process has ended.
-		if isMissing(s.find(lockName)) && !strings.Contains(s.job, ".new-") {
+		if isMissing(s.find(lockName)) {
 			ids = append(ids, s.job)
 		}
 	}
-	return ids, nil
+	return ids, err
 }

@@ -51,7 +51,7 @@ func Find(ctx context.Context, patterns []string) ([]plan.Split, plan.Found, err
 	if err != nil {
 		return nil, plan.Found{}, err
 	}
-	return s.split(ctx, in, sizing{})
+	return s.split(ctx, in, new(plan.Graph))
 }
 
 // selection holds the files that a source reads.
@@ -90,33 +90,25 @@ func selectFiles(ctx context.Context, in *plan.Input, op string, filter *consume
 	return selection{files, plan.Found{LeftOut: all.left, Example: all.example}}, err
 }
 
-// sizing is what a job says about the size of its splits.
-type sizing struct {
-	bytes  int64 // zero follows the input's size
-	slices bool  // the planner may cut them further
-}
-
-func sizingOf(g *plan.Graph) sizing {
-	return sizing{g.SplitBytes, g.SplitBytes == 0 && g.PlanVersion > 0}
-}
-
-func (s selection) split(ctx context.Context, in *plan.Input, z sizing) ([]plan.Split, plan.Found, error) {
+// split makes the splits of a source of a job.
+func (s selection) split(ctx context.Context, in *plan.Input, g *plan.Graph) ([]plan.Split, plan.Found, error) {
+	sliced := g.SplitBytes == 0 && g.PlanVersion > 0 // the planner may cut them further
 	files, found := s.files, s.found
 	found.Files = len(files)
 	for i := range files {
 		files[i].cut, files[i].multiline = in.Cut, in.Multiline
 		found.Bytes = plan.AddCapped(found.Bytes, files[i].Size)
 	}
-	target := cmp.Or(z.bytes, targetBytes(files))
+	target := cmp.Or(g.SplitBytes, targetBytes(files))
 	uncut := target // the size up to which files are always read whole
-	if z.slices {
+	if sliced {
 		uncut = min(target, max(minSplitBytes, found.Bytes/manyFiles))
 	}
 	if err := inspectAll(ctx, files, uncut); err != nil {
 		return nil, plan.Found{}, err
 	}
 	for i := range files {
-		files[i].divisible = z.slices && files[i].Size > uncut && files[i].cuttable()
+		files[i].divisible = sliced && files[i].Size > uncut && files[i].cuttable()
 	}
 	splits, err := cut(files, target, maxSplits)
 	return splits, found, err

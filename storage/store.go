@@ -98,11 +98,7 @@ var otherNames = map[string]string{
 func storeOutput(jobID string, loc plan.Location) (StoreOutput, error) {
 	scheme := schemeOf(loc.Path)
 	if path, ok := pathOf(loc); ok && loc.ByManifest {
-		o, err := newManifestOutput(jobID, path, loc)
-		if err != nil {
-			return nil, err
-		}
-		return o, nil
+		return newManifestOutput(jobID, path, loc)
 	}
 	if scheme == "" || scheme == "file" || strings.HasPrefix(loc.Path, memScheme) {
 		return nil, nil

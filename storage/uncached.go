@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -51,9 +52,22 @@ func statCurrent(path string) (fs.FileInfo, error) {
 
 // statOpened is Stat for a regular file that another machine may have just written.
 func statOpened(path string) (fs.FileInfo, error) {
-	f, info, err := openRevalidated(path)
+	_, info, err := readRevalidated(path, 0)
+	return info, err
+}
+
+// readRevalidated returns the description and the beginning of such a file.
+func readRevalidated(path string, maxBytes int64) ([]byte, fs.FileInfo, error) {
+	f, err := vfs.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return info, f.Close()
+	defer f.Close()
+	vfs.Revalidate(f)
+	info, err := f.Stat()
+	if err != nil {
+		return nil, nil, err
+	}
+	text, err := io.ReadAll(io.LimitReader(f, maxBytes))
+	return text, info, err
 }

@@ -8,13 +8,11 @@ import (
 
 // credentials finds credentials as AWS's tools do. Each time it reads the files and the environment again, so that a process which runs for
 // long notices that somebody has logged in again.
-type credentials struct {
-	load func(context.Context) (aws.Config, error)
-}
+type credentials struct{ profile string }
 
 // Retrieve implements aws.CredentialsProvider.
-func (c *credentials) Retrieve(ctx context.Context) (aws.Credentials, error) {
-	settings, err := c.load(ctx)
+func (c credentials) Retrieve(ctx context.Context) (aws.Credentials, error) {
+	settings, err := loadSettings(ctx, c.profile)
 	if err != nil {
 		return aws.Credentials{}, err
 	}

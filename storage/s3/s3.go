@@ -65,14 +65,13 @@ func open(ctx context.Context, bucket string, options url.Values) (*client, erro
 	if anonymous && pays {
 		return nil, retry.Permanentf("requester_pays=true needs credentials, whose account pays: leave out anonymous=true")
 	}
-	load := func(ctx context.Context) (aws.Config, error) { return loadSettings(ctx, options.Get("profile")) }
-	settings, err := load(ctx)
+	settings, err := loadSettings(ctx, options.Get("profile"))
 	if err != nil {
 		return nil, err
 	}
 	c := &client{
 		bucket: bucket, directory: isDirectoryBucket(bucket), anonymous: anonymous, pays: pays, vendedKey: options.Get(catalogcreds.Option),
-		credentials: aws.NewCredentialsCache(&credentials{load: load}), http: transport.New("s3", trusted(settings)),
+		credentials: aws.NewCredentialsCache(credentials{options.Get("profile")}), http: transport.New("s3", trusted(settings)),
 	}
 	if anonymous {
 		c.credentials = aws.NewCredentialsCache(aws.AnonymousCredentials{})

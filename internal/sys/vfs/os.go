@@ -60,10 +60,8 @@ func (OS) IsMountPoint(path string) bool {
 
 // Mkdir implements FS.
 func (OS) Mkdir(path string, perm fs.FileMode) error {
-	if l := locate(path); !l.isPlain() {
-		return l.do("mkdir", func() error { return unix.Mkdirat(l.dir, l.name, uint32(perm.Perm())) })
-	}
-	return os.Mkdir(path, perm)
+	l := locate(path)
+	return l.do("mkdir", func() error { return unix.Mkdirat(l.dir, l.name, uint32(perm.Perm())) })
 }
 
 // Link implements FS. It links a symbolic link itself, which os.Link would follow on macOS.
