@@ -136,10 +136,11 @@ func (local) list(ctx context.Context, pattern string, conditions []where.Condit
 	case len(w.files) > 0 || filter != nil || w.glob == "" && isEmptyOutput(ctx, path):
 		return w.listing, nil
 	case w.glob == "":
-		return listing{}, missingf(pattern, conditions, "input directory %s holds no files%s", pattern, w.whyEmpty(conditions))
+		return listing{}, missingf(pattern, conditions,
+			"input directory %s holds no files%s", pattern, w.whyEmpty(conditions))
 	}
-	return w.listing, missingf(pattern, conditions, "no file matches the input %s%s (* stays within a directory, ** does not)",
-		pattern, w.whyEmpty(conditions))
+	return w.listing, missingf(pattern, conditions,
+		"no file matches the input %s%s (* stays within a directory, ** does not)", pattern, w.whyEmpty(conditions))
 }
 
 func listFile(pattern, path string, info fs.FileInfo, filter *consumedFilter) (listing, error) {
@@ -185,8 +186,8 @@ func (l *listing) whyEmpty(conditions []where.Condition) (text string) {
 		joint = " and "
 	}
 	if l.left > 0 {
-		text += fmt.Sprintf(" except %d that are left out, such as %s: hidden files, and files that tools leave next to data, "+
-			"are read only if the pattern names them", l.left, l.example)
+		text += fmt.Sprintf(" except %d that are left out, such as %s: hidden files, and files that tools "+
+			"leave next to data, are read only if the pattern names them", l.left, l.example)
 	}
 	return text
 }

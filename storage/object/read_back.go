@@ -32,8 +32,9 @@ func (o *output) readBack(ctx context.Context) error {
 	case err != nil:
 		return fmt.Errorf("output %s %w: %w", o.name, storage.ErrMaybePublished, err)
 	case !o.isPublished(m):
-		return retry.Permanentf("publish output %s: the commit is lost, because the store ignores conditions and another job "+
-			"has overwritten %s: run the job again, alone (%w)", o.name, manifestName, storage.ErrNotStaged)
+		return retry.Permanentf("publish output %s: the commit is lost, because the store ignores conditions "+
+			"and another job has overwritten %s: run the job again, alone (%w)",
+			o.name, manifestName, storage.ErrNotStaged)
 	case o.lacksParts(m, there), o.loc.Mode != plan.Append && len(orphanedParts(there, m, false, true)) > 0:
 		return retry.Permanentf("output %s %w, but its parts are not those that %s names, because the store ignores "+
 			"conditions and jobs have overlapped: remove the output, and write it again with one job at a time",
