@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/internal/files/consumed"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 )
@@ -82,8 +81,7 @@ func openForeignPart(ctx context.Context, loc plan.Location, m manifest.Manifest
 
 // unnamedFiles lists the files of an output that its manifest does not name.
 func unnamedFiles(ctx context.Context, loc plan.Location, m manifest.Manifest) ([]file, error) {
-	keepsAll := newConsumedFilter([]*consumed.List{{}}, false) // it also allows an empty directory
-	found, err := selectFiles(ctx, &plan.Input{Patterns: []string{loc.Path}, TablesAsFiles: true}, "", keepsAll)
+	found, err := selectFiles(ctx, &plan.Input{Patterns: []string{loc.Path}, TablesAsFiles: true}, "", keepAll())
 	named := map[string]bool{}
 	for _, p := range m.Parts {
 		named[path.Base(p.Name)] = true
