@@ -34,7 +34,11 @@ func (s *scanner) scanAppended(ctx context.Context) (err error) {
 	}
 	f := &follower{target: s, scan: scan, known: newFileSet(l.store)}
 	if base, expired := l.segment(since.version); expired == nil {
-		if err := f.start(ctx, base, since.version, func(*fileAction) error { return nil }); err != nil {
+		observe := func(a *fileAction) error {
+			s.times.observe(a)
+			return nil
+		}
+		if err := f.start(ctx, base, since.version, observe); err != nil {
 			return err
 		}
 	}

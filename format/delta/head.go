@@ -112,12 +112,12 @@ func (h head) HasFiles(ctx context.Context) (bool, error) {
 
 func (head) NextSequence() int64 { return 0 }
 
-func (h head) Check(ctx context.Context, mode tablesink.Mode) error {
+func (h head) CheckCommit(ctx context.Context) error {
 	log, err := h.log.store.Folder(ctx, h.log.store.Root+logDir)
 	if err != nil {
 		return err
 	}
-	return cmp.Or(log.CheckPutNew(ctx), h.checkZone(ctx, mode))
+	return log.CheckPutNew(ctx)
 }
 
 func txnID(t tablesink.Try) string { return fmt.Sprint("fletch-", t.ID) }

@@ -34,13 +34,14 @@ type successor struct {
 	now      int64
 	replaced map[string]bool
 
+	survey  *survey
 	doubted *doubt          // one that decides whether a file is replaced
 	weighed map[string]bool // the partitions whose doubts were looked at, by table.Key
 }
 
 func (h head) Prepare(ctx context.Context, c *tablesink.Commit) (tablesink.Publish, error) {
 	s := &successor{head: h, Commit: c, draft: draft{version: h.version + 1}, now: time.Now().UnixMilli()}
-	s.replaced, s.weighed = c.Replaced(), map[string]bool{}
+	s.replaced, s.survey, s.weighed = c.Replaced(), newSurvey(h.snapshot), map[string]bool{}
 	steps := []func(context.Context) error{s.describe}
 	if c.Mode != tablesink.Append {
 		steps = append(steps, s.checkUnchanged)
@@ -53,7 +54,7 @@ func (h head) Prepare(ctx context.Context, c *tablesink.Commit) (tablesink.Publi
 			return nil, err
 		}
 	}
-	if err := s.checkDoubt(); err != nil {
+	if err := s.checkZone(); err != nil {
 		return nil, err
 	}
 	if c.Key != "" {
@@ -114,11 +115,10 @@ func (s *successor) addFiles(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	writers := survey{of: s.snapshot}
-	if err := writers.read(ctx, surveyedFiles); err != nil {
+	if err := s.survey.read(ctx, surveyedFiles); err != nil {
 		return err
 	}
-	spelling := writers.spelling()
+	spelling := s.survey.spelling()
 	for _, f := range s.Files {
 		add := &addRecord{
 			Path: f.Name, Size: f.Size, ModificationTime: s.now, DataChange: true, PartitionValues: map[string]*string{}, Stats: new(statsText(d.Fields, indexed, f)),

@@ -14,13 +14,13 @@ import (
 )
 
 func (h head) Find(ctx context.Context, names tablesink.Names) (map[string]tablesink.LiveFile, error) {
-	found := map[string]tablesink.LiveFile{}
+	found, times := map[string]tablesink.LiveFile{}, newSurvey(h.snapshot).times
 	return found, h.segment.replay(ctx, nil, func(a *fileAction) error {
 		name := path.Base(a.Path)
 		if !names[name] {
 			return nil
 		}
-		constants, _ := h.constants(a)
+		constants, _ := times.constants(a)
 		var values []table.Value
 		for _, c := range constants {
 			values = append(values, c.Value)
@@ -41,7 +41,8 @@ func (s *successor) replaces(a *fileAction) (bool, error) {
 	case s.Mode == tablesink.Append:
 		return false, nil
 	}
-	constants, doubts := s.constants(a)
+	s.survey.times.observe(a)
+	constants, doubts := s.survey.times.constants(a)
 	var values []table.Value
 	for _, c := range constants {
 		if values = append(values, c.Value); c.Value != nil && len(c.Value) == 0 {
@@ -117,15 +118,15 @@ func (s *successor) removeFiles(ctx context.Context) error {
 	})
 }
 
-// checkDoubt refuses a commit that may remove the wrong partitions. The error is a conflict, so that the next
+// checkZone refuses a commit that may remove the wrong partitions. The error is a conflict, so that the next
 // run, which may have other records, does not try to complete this commit.
-func (s *successor) checkDoubt() error {
+func (s *successor) checkZone() error {
 	switch d := s.doubted; {
 	case d == nil:
 		return nil
 	case d.twice:
 		return fmt.Errorf("%w with rows of both times, or after deleting that partition", tablesink.Conflict("%v", d))
 	default:
-		return fmt.Errorf("%w with %s", tablesink.Conflict("%v", d), zoneAdvice(writeZone))
+		return fmt.Errorf("%w with %s", tablesink.Conflict("%s", s.survey.times.explain(d)), zoneAdvice(writeZone))
 	}
 }

@@ -16,7 +16,9 @@ func (s *snapshot) revised(ctx context.Context) (*table.Snapshot, error) {
 		return nil, table.Errorf("the run has read %s, but the table was replaced since", s)
 	}
 	scan := func(ctx context.Context, out *table.Scan) error {
-		return (&scanner{snapshot: latest, scan: out, until: s.version}).run(ctx)
+		scanner := newScanner(latest, out)
+		scanner.until = s.version
+		return scanner.run(ctx, false)
 	}
 	return &table.Snapshot{
 		ID: s.String(), Schema: latest.schema.Schema, Store: s.log.store, Scan: scan, Mark: s.mark,

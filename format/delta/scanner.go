@@ -3,7 +3,6 @@ package delta
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"fletch/format/internal/table"
 )
@@ -12,12 +11,16 @@ import (
 type scanner struct {
 	*snapshot
 	scan    *table.Scan
+	times   *partitionTimes
 	doubted *doubt // one on which the job's rows depend
-	probing bool   // see options
 	until   int64  // the last version whose appends count; it precedes the snapshot only with Scan.Revised
 }
 
-func (s *scanner) run(ctx context.Context) error {
+func newScanner(s *snapshot, scan *table.Scan) *scanner {
+	return &scanner{snapshot: s, scan: scan, times: newPartitionTimes(s, scan.Uses), until: s.version}
+}
+
+func (s *scanner) run(ctx context.Context, probing bool) error {
 	list := s.scanAll
 	if s.scan.Since != "" {
 		list = s.scanAppended
@@ -27,13 +30,16 @@ func (s *scanner) run(ctx context.Context) error {
 	switch err := list(ctx); {
 	case err != nil:
 		return err
+	case s.times.contradictsOption():
+		s.scan.Assume(s.times.contradiction(readZone))
 	case s.doubted == nil:
 	case s.doubted.twice:
 		s.scan.Assume(fmt.Sprintf("%v, and is read as the earlier time, as in Spark", s.doubted))
-	case s.probing:
-		s.scan.Assume(fmt.Sprintf("%v, so it is shown as UTC: a job needs %s", s.doubted, zoneAdvice(readZone)))
+	case probing:
+		s.scan.Assume(fmt.Sprintf("%s, so it is shown as UTC: a job needs %s",
+			s.times.explain(s.doubted), zoneAdvice(readZone)))
 	default:
-		return table.Errorf("%v: add %s", s.doubted, zoneAdvice(readZone))
+		return table.Errorf("%s: add %s", s.times.explain(s.doubted), zoneAdvice(readZone))
 	}
 	return nil
 }
@@ -45,8 +51,8 @@ func (s *scanner) scanAll(ctx context.Context) error {
 
 // offer calls add with the file of an action, unless none of its rows can match.
 func (s *scanner) offer(a *fileAction, add func(table.File) error) (err error) {
-	constants, doubts := s.constants(a)
-	doubts = slices.DeleteFunc(doubts, func(d doubt) bool { return !s.scan.Uses(d.column) })
+	s.times.observe(a)
+	constants, doubts := s.times.constants(a)
 	stats := newStatistics(orZero(a.Stats))
 	if s.doubted == nil && len(doubts) > 0 && s.mayMatch(stats, constants, doubts) {
 		s.doubted = &doubts[0]

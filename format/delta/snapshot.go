@@ -54,9 +54,7 @@ func (o *options) open(ctx context.Context, name, at string) (*table.Snapshot, e
 	if at != "" && at != s.String() {
 		return nil, table.Errorf("the job has begun with %s, but the table was replaced since: start a new run", at)
 	}
-	scan := func(ctx context.Context, out *table.Scan) error {
-		return (&scanner{snapshot: s, scan: out, probing: o.probing, until: s.version}).run(ctx)
-	}
+	scan := func(ctx context.Context, out *table.Scan) error { return newScanner(s, out).run(ctx, o.probing) }
 	return &table.Snapshot{
 		ID: s.String(), Schema: s.schema.Schema, Store: store, Scan: scan, Mark: s.mark, Revised: s.revised,
 	}, nil

@@ -19,7 +19,8 @@ const (
 
 // survey is what a table shows of how its writers spell partition values.
 type survey struct {
-	of *snapshot
+	of    *snapshot
+	times *partitionTimes
 
 	// The versions in the last commit of Spark; zero if there is none.
 	spark int
@@ -29,6 +30,10 @@ type survey struct {
 	foreignZoned bool // a timestamp has a zone, and is not from Fletch
 	exponents    bool // a decimal has one
 	doubted      *doubt
+}
+
+func newSurvey(of *snapshot) *survey {
+	return &survey{of: of, times: newPartitionTimes(of, func(*table.Field) bool { return true })}
 }
 
 // read looks at the table, unless all writers agree on the types of its partitions.
@@ -45,9 +50,10 @@ func (s *survey) read(ctx context.Context, maxFiles int) error {
 		if seen++; seen > maxFiles {
 			return errFound
 		}
-		if _, doubts := s.of.constants(a); len(doubts) > 0 {
+		if _, doubts := s.times.constants(a); len(doubts) > 0 {
 			s.doubted = &doubts[0]
 		}
+		s.times.observe(a)
 		s.noteSpelling(a)
 		return nil
 	})
@@ -85,40 +91,45 @@ func (s *survey) noteSpelling(a *fileAction) {
 	}
 }
 
-// hasOldSpark reports whether the table's Spark writes all timestamps in local time.
-func (s *survey) hasOldSpark() bool {
-	return s.spark > 0 && slices.Compare(s.delta[:], []int{3, 3}) < 0
+// wantsLocalTimes reports whether Spark would write local times. If nothing tells, a job that names a zone says so.
+func (s *survey) wantsLocalTimes() bool {
+	switch {
+	case len(s.times.columns) == 0:
+		return false
+	case s.spark > 0 && slices.Compare(s.delta[:], []int{3, 3}) < 0:
+		return true
+	}
+	return !s.foreignZoned && (s.localTimes || s.of.zone != nil && s.spark == 0)
 }
 
-// spelling follows Spark. If nothing tells that it writes local times, a job that names a zone says so.
+// spelling follows Spark. Unless the job names the zone, times are written with one, so they are right in any zone.
 func (s *survey) spelling() spelling {
 	out := spelling{exponents: s.spark < 4 && (s.spark > 0 || s.exponents)}
-	if s.hasOldSpark() || !s.foreignZoned && (s.localTimes || s.spark == 0) {
+	if s.wantsLocalTimes() {
 		out.zone = s.of.zone
 	}
 	return out
 }
 
-// checkZone fails if the job has to name the zone of the table's local times.
-func (h head) checkZone(ctx context.Context, mode tablesink.Mode) error {
-	if h.zone != nil || !slices.ContainsFunc(h.schema.partitions, isInstant) {
-		return nil
-	}
-	s := survey{of: h.snapshot}
-	replaces := mode == tablesink.ReplacePartitions
-	files := surveyedFiles
+func (h head) Review(ctx context.Context, mode tablesink.Mode) (string, error) {
+	s, files, replaces := newSurvey(h.snapshot), surveyedFiles, mode == tablesink.ReplacePartitions
 	if replaces {
 		files = math.MaxInt
 	}
-	switch err := s.read(ctx, files); {
-	case err != nil:
-		return err
-	case replaces && s.doubted != nil:
-		return table.Errorf("%v, so %s could remove the wrong rows: add %s",
-			s.doubted, tablesink.PartitionsOption, zoneAdvice(writeZone))
-	case s.hasOldSpark() || s.doubted != nil && !s.foreignZoned:
-		return table.Errorf("the table's partition values are in a local time whose zone it does not record, "+
-			"so Spark's dynamic overwrite would miss the new rows: add %s", zoneAdvice(writeZone))
+	if err := s.read(ctx, files); err != nil {
+		return "", err
 	}
-	return nil
+	advice := zoneAdvice(writeZone)
+	switch {
+	case s.times.contradictsOption():
+		return h.log.store.Root + ": " + s.times.contradiction(writeZone), nil
+	case h.zone != nil:
+	case replaces && s.doubted != nil:
+		return "", table.Errorf("%s, so %s could remove the wrong rows: add %s",
+			s.times.explain(s.doubted), tablesink.PartitionsOption, advice)
+	case s.wantsLocalTimes():
+		return "", table.Errorf("the table's partition values are in a local time whose zone it does not record, "+
+			"so Spark's dynamic overwrite would miss the new rows: add %s", advice)
+	}
+	return "", nil
 }

@@ -3,6 +3,7 @@ package delta
 import (
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -34,17 +35,42 @@ func zoneAdvice(option string) string {
 	return "the option " + option + `, with Spark's session time zone, such as "UTC" or "Europe/Berlin"`
 }
 
+// partitionTimes interprets the partition values of the type timestamp. One without a zone is in the local time of its
+// writer, which the table does not record.
+type partitionTimes struct {
+	schema  *schema
+	zone    *time.Location // that the job has named, or nil
+	columns []int          // in schema.partitions
+	clues   [][]string     // the paths of the statistics that may show a writer's zone
+
+	// evidence is a clause that shows another zone than the named one, or else than UTC. It may be empty.
+	evidence string
+	applied  bool // a value was taken to be in the named zone
+}
+
+// newPartitionTimes leaves the columns that are not used in UTC.
+func newPartitionTimes(s *snapshot, used func(*table.Field) bool) *partitionTimes {
+	p := &partitionTimes{schema: s.schema, zone: s.zone}
+	for i, f := range s.schema.partitions {
+		if isInstant(f) && used(f) {
+			p.columns = append(p.columns, i)
+		}
+	}
+	table.Walk(s.schema.Fields, func(f *table.Field) {
+		if clue := s.schema.statsPaths[f]; isInstant(f) && clue != nil && !slices.Contains(s.schema.partitions, f) {
+			p.clues = append(p.clues, clue)
+		}
+	})
+	return p
+}
+
 func isInstant(f *table.Field) bool { return f.Kind == table.Timestamp && !f.Local }
 
 // constants returns the partition values of a file, and those of them that may stand for other times.
-// A timestamp without a zone is in the local time of its writer, which the table does not record.
-func (s *snapshot) constants(a *fileAction) (constants []table.Constant, doubts []doubt) {
-	constants = s.schema.constants(a.PartitionValues)
-	for i, f := range s.schema.partitions {
-		if !isInstant(f) {
-			continue
-		}
-		c := &constants[i]
+func (p *partitionTimes) constants(a *fileAction) (constants []table.Constant, doubts []doubt) {
+	constants = p.schema.constants(a.PartitionValues)
+	for _, i := range p.columns {
+		f, c := p.schema.partitions[i], &constants[i]
 		text := partitionValue(a.PartitionValues, f.Stored[0])
 		if len(c.Value) == 0 || hasZone(text) {
 			continue
@@ -53,10 +79,10 @@ func (s *snapshot) constants(a *fileAction) (constants []table.Constant, doubts 
 		switch meant, tagged := taggedTime(a, f); {
 		case tagged:
 			c.Value = f.Int(meant.UnixMicro())
-		case s.zone != nil:
-			d.first, d.last = instants(d.local, s.zone)
-			c.Value, d.twice = f.Int(d.first.UnixMicro()), true
-		case !meansUTC(a, text):
+		case p.zone != nil:
+			d.first, d.last = instants(d.local, p.zone)
+			c.Value, d.twice, p.applied = f.Int(d.first.UnixMicro()), true, true
+		case !meansUTC(a, text) || p.evidenceIn(a) != "":
 			d.first, d.last = d.local.Add(-timetext.MaxJavaOffset), d.local.Add(timetext.MaxJavaOffset)
 		}
 		if !d.first.Equal(d.last) {

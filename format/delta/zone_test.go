@@ -99,9 +99,9 @@ func TestReadLocalTimes(t *testing.T) {
 		"named":         {shown + add("b", july), []Option{zone}, "1@10 3@8", ""},
 		"offset":        {plain, []Option{ReadZone("GMT+8")}, "1@4", ""},
 		"unknown":       {plain, []Option{ReadZone("Local")}, "", `"Local" is unknown`},
-		"statistics":    {shown, nil, "", readZone},
-		"mixed":         {plain + add("b", july), nil, "", readZone},
-		"overruled":     {shown, []Option{ReadZone("UTC")}, "1@12", ""},
+		"statistics":    {shown, nil, "", "+02:00 from UTC: add the option delta.ReadZone"},
+		"directory":     {plain + add("at=2026-07-01%2003%253A00%253A00/b", july), nil, "", "-05:00 from UTC"},
+		"overruled":     {shown, []Option{ReadZone("UTC")}, "1@12", "does not fit the zone UTC"},
 		"pruned":        {plain + add("b", at("2026-05-01 10:00:00")), []Option{zone, is("05-01 10")}, "1@10", ""},
 		"pruned in UTC": {plain, []Option{is("05-01 10")}, "", readZone},
 		"far away":      {shown + add("b", july), []Option{is("07-01 08")}, "3@8", ""},
@@ -118,33 +118,32 @@ func TestReadLocalTimes(t *testing.T) {
 	}
 	l := newLake(t, byTime+shown, add("b", noon))
 	expect(t, l.ids(), "[1 2 3 4]") // the job does not use the column
-	expect(t, must(l.open()).Assumption, "no time zone, so it is shown as UTC")
+	expect(t, must(l.open()).Assumption, "from UTC, so it is shown as UTC")
 	list := func(r exec.TableRequest, options ...Option) error {
 		r.Name = string(l)
 		_, err := Read[timed](engine.NewJob("list"), r.Name, options...).Job().Program()[0].ListTable(t.Context(), r)
 		return err
 	}
 	check(list(exec.TableRequest{At: "version 0 of t"}, zone))
-	expect(t, fmt.Sprint(list(exec.TableRequest{From: "version 0 of t"})), readZone)
+	expect(t, fmt.Sprint(list(exec.TableRequest{From: "version 0 of t"})), "+02:00 from UTC")
 }
 
 func TestWrittenTimes(t *testing.T) {
 	const zoned, inUTC, inBerlin = "2026-05-01T10:00:00.000000Z", "2026-05-01 10:00:00", "2026-05-01 12:00:00"
 	old := at("2026-04-01 12:00:00")
-	tag := `,"tags":{"fletch.time.at":"2026-04-01T10:00:00.000000Z"}`
-	for name, c := range map[string]struct{ log, zone, want string }{ // without want, the job fails
-		"no other writer":  {"", "", zoned},
-		"only the option":  {"", berlin, inBerlin},
-		"Spark 3":          {spark3, "", ""},
-		"Spark 3 in UTC":   {spark3, "UTC", inUTC},
-		"Spark 4":          {spark4 + add("a", at(zoned)), "", zoned},
-		"Spark 4, zone":    {spark4, berlin, zoned},
-		"local values":     {add("a", old), "", ""},
-		"overruled":        {add("a", old, fromBerlin), "UTC", inUTC},
-		"upgraded":         {add("a", old) + add("b", at(zoned)), "", zoned},
-		"delta-rs":         {add("a", at(inUTC+".000000")), "", zoned},
-		"own local values": {add("fletch-a", old, tag), "", zoned},
-		"version 1.9":      {add("a", old) + add("fletch-b", at(zoned)), "", ""},
+	for name, c := range map[string]struct{ log, zone, want, says string }{ // without want, the job fails
+		"no other writer":   {"", "", zoned, ""},
+		"only the option":   {"", berlin, inBerlin, ""},
+		"Spark 3":           {spark3, "", "", ""},
+		"Spark 3 in UTC":    {spark3, "UTC", inUTC, ""},
+		"Spark 4":           {spark4, berlin, zoned, ""},
+		"local values":      {add("a", old), "", "", ""},
+		"evidence":          {add("a", old, fromBerlin), "", "", ""},
+		"overruled":         {add("a", old, fromBerlin), "UTC", inUTC, "does not fit"},
+		"upgraded":          {add("a", old) + add("b", at(zoned)), "", zoned, ""},
+		"delta-rs":          {add("a", at(inUTC+".000000")), "", zoned, ""},
+		"version 1.9":       {add("a", old) + add("fletch-b", at(zoned)), "", "", ""},
+		"version 1.9, zone": {add("a", old) + add("fletch-b", at(zoned)), berlin, inBerlin, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var options []sink.Option
@@ -157,7 +156,7 @@ func TestWrittenTimes(t *testing.T) {
 				says(t, l.put(t, "05-01 10", sink.Replace()), writeZone)
 				options, c.want = append(options, WriteZone(berlin)), inBerlin
 			}
-			says(t, l.put(t, "05-01 10", options...), "")
+			says(t, l.put(t, "05-01 10", options...), c.says)
 			expect(t, l.firstWrite(), at(c.want))
 		})
 	}
@@ -184,9 +183,9 @@ func TestReplaceLocalTimes(t *testing.T) {
 		add(c, at("2026-05-01T10:00:00.000000Z")))
 	replace("05-01 10", "", "wrong rows: add the option delta.WriteZone", "1@8 3@10 5@10")
 	replace("05-01 10", berlin, "", "1@8 9@10")
-	replace("05-01 08", "", writeZone, "1@8 9@10")
+	replace("05-01 08", "", "+02:00 from UTC", "1@8 9@10") // the evidence is now in Fletch's file
 
-	l = newLake(t, byTime+add("a", at("2026-05-01 10:00:00"))+add("b", at("2026-05-01 12:00:00"))) // without a commit of Spark
+	l = newLake(t, byTime+add("a", at("2026-05-01 10:00:00"))+add("b", at("2026-05-01 12:00:00"))) // without evidence
 	replace("05-01 10", "", writeZone, "1@8 3@10")
 	replace("05-01 10", berlin, "", "1@8 9@10")
 

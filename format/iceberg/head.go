@@ -89,8 +89,8 @@ func (h *head) HasFiles(ctx context.Context) (bool, error) {
 
 func (h *head) NextSequence() int64 { return h.settings.Sequence + 1 }
 
-// Check has nothing to check, because the catalog commits.
-func (*head) Check(context.Context, tablesink.Mode) error { return nil }
+// CheckCommit has nothing to check, because the catalog commits.
+func (*head) CheckCommit(context.Context) error { return nil }
 
 // Checkpoint has nothing to write, because each snapshot is complete.
 func (*head) Checkpoint(context.Context, tablesink.Try) error { return nil }

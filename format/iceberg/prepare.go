@@ -42,6 +42,8 @@ type successor struct {
 	storedSchemas avroSchemas[storedEntry]
 }
 
+func (*head) Review(context.Context, tablesink.Mode) (string, error) { return "", nil }
+
 func (h *head) Prepare(ctx context.Context, c *tablesink.Commit) (_ tablesink.Publish, err error) {
 	s := &successor{head: h, commit: c, id: snapshotID(c.ID), sequence: h.settings.Sequence + 1, replaced: c.Replaced()}
 	if s.definition, err = h.Define(c.Mode); err != nil {

@@ -42,11 +42,13 @@ type Head interface {
 	Version() string
 	// NextSequence is the sequence number of the next commit, or zero if the format has none.
 	NextSequence() int64
-	// Check is called before any task runs. It fails if the table's place lacks an operation that only a Publish needs,
-	// or if the job lacks an option that the table's files need.
-	Check(ctx context.Context, mode Mode) error
+	// CheckCommit returns an error if the table's place lacks an operation that only a Publish needs.
+	CheckCommit(ctx context.Context) error
 	// Define returns an error if the table has rules that Fletch can't keep.
 	Define(mode Mode) (*Definition, error)
+	// Review looks at the table's files before any task runs. It fails if the job lacks an option that they need.
+	// The warning is what the user should know if the job writes any rows, or "".
+	Review(ctx context.Context, mode Mode) (warning string, _ error)
 	// State returns what the last commit with a key has stored.
 	State(ctx context.Context, key string) (State, error)
 	// Restored says what restores have done since the latest commit with a key and a Sink.

@@ -146,6 +146,7 @@ func (w *fileWriter) write(rec arrow.Record) (err error) {
 			return err
 		}
 		w.encoder.SpillTo(o.task)
+		o.task.Warnings.Add(o.exchange.ID, o.staging.Warning)
 	}
 	w.Rows += rec.NumRows()
 	w.out.task.MaybeYield()

@@ -46,6 +46,7 @@ type staging struct {
 	Since       string `json:"since"` // see Commit
 	Blind       bool   `json:"blind,omitzero"`
 	Twin        string `json:"twin,omitzero"`
+	Warning     string `json:"warning,omitzero"` // of the Head; the tasks pass it on to the job's summary
 
 	Tries  []Try    `json:"tries,omitzero"`
 	Files  []string `json:"files,omitzero"` // that the tries commit
@@ -162,7 +163,7 @@ func (s *sink) begin(ctx context.Context, id string) error {
 	}
 	d, err := head.Define(s.mode)
 	if err == nil {
-		err = cmp.Or(table.CheckFields(d.Fields, 1), s.checkExisting(d), head.Check(ctx, s.mode))
+		err = cmp.Or(table.CheckFields(d.Fields, 1), s.checkExisting(d), head.CheckCommit(ctx))
 	}
 	if err != nil {
 		return err
@@ -182,6 +183,9 @@ func (s *sink) createRecord(ctx context.Context, id string, head Head, d *Defini
 	return racing(ctx, func() error {
 		st, err := s.read(ctx, id)
 		if err != nil || len(st.stored) > 0 {
+			return err
+		}
+		if st.Warning, err = head.Review(ctx, s.mode); err != nil {
 			return err
 		}
 		data, err := st.store.Folder(ctx, d.DataDir)
