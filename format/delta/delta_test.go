@@ -244,3 +244,10 @@ func TestOwnCommitIsCutAtALineEnd(t *testing.T) {
 		expect(t, l.ids(), "of its 2 files: the log is damaged")
 	}
 }
+
+func TestAllowMismatch(t *testing.T) {
+	l := newLake(t, create+add("a"))
+	l.write("a", parquetOf(t, row{7}, row{8}, row{9}))
+	expect(t, l.ids(), "the option AllowMismatch()")
+	expect(t, l.ids(AllowMismatch()), "[7 8 9]")
+}
