@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"fletch/engine"
+	"fletch/format/csvio"
 	"fletch/format/sink"
 	"fletch/format/textio"
 	"fletch/local"
@@ -94,5 +95,22 @@ func TestQuarantineIsAsPrivateAsAllOutputs(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestCheckpointIsAsPrivateAsAPartition(t *testing.T) {
+	type sale struct{ Day, Buyer string }
+	dir, job := makeOutputs(t, 0o755), engine.NewJob("private")
+	if err := os.Mkdir(dir+"/open/Day=d1", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	saved := engine.Checkpoint(engine.FromSlice(job, []sale{{"d1", "Ada"}}), "sales", "1")
+	failing := engine.Map(saved, func(sale) sale { panic("it fails") })
+	csvio.WriteWith(failing, dir+"/open", sink.Append(), sink.By("Day"))
+	if _, err := local.Run(t.Context(), job, local.Config{}); err == nil {
+		t.Fatal("the job has succeeded")
+	}
+	if is := modesBelow(t, dir, "fletch-piece"); is != 0o600 {
+		t.Errorf("the checkpoint has the mode %o", is)
 	}
 }

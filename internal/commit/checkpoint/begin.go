@@ -64,7 +64,7 @@ func begin(ctx context.Context, g *plan.Graph) error {
 		return err
 	}
 	folder, err := storage.OpenFolder(ctx, g.Checkpoints.Dir, "")
-	d := Dir{storage.NoMoreReadable(folder, g.Outputs())}
+	d := dirOf(folder, g)
 	var refused error
 	if err == nil {
 		err = putIf(ctx, d, recordName, &r, func() error {

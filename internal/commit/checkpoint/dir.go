@@ -46,7 +46,17 @@ type Dir struct{ folder storage.Folder }
 // Open returns the directory of a graph that has one. It does not make it.
 func Open(ctx context.Context, g *plan.Graph) (Dir, error) {
 	folder, err := storage.FolderAt(ctx, g.Checkpoints.Dir)
-	return Dir{storage.NoMoreReadable(folder, g.Outputs())}, err
+	return dirOf(folder, g), err
+}
+
+// dirOf returns a directory whose files are no more readable than a graph's outputs. Each of their partitions may have
+// its own permissions, and there may be very many. So they count as a place with unknown ones.
+func dirOf(folder storage.Folder, g *plan.Graph) Dir {
+	models := g.Outputs()
+	if slices.ContainsFunc(g.Sinks(), func(n *plan.Node) bool { return len(n.Sink.By) > 0 }) {
+		models = append(models, "partitions")
+	}
+	return Dir{storage.NoMoreReadable(folder, models)}
 }
 
 // damaged returns the error for a file that is not as it was written.
