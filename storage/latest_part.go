@@ -5,6 +5,7 @@ import (
 	"errors"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -55,21 +56,27 @@ func OpenLatestPart(ctx context.Context, loc plan.Location, redone string) (*Lat
 	return openForeignPart(ctx, loc, m)
 }
 
+// foreignNames match the names that programs give to the files of a format. Hive gives them no extension.
+var foreignNames = map[string]*regexp.Regexp{
+	"csv":     regexp.MustCompile(`(?i)\.csv`),
+	"jsonl":   regexp.MustCompile(`(?i)\.(nd)?json`),
+	"arrow":   regexp.MustCompile(`(?i)\.(arrow|feather|ipc)`),
+	"parquet": regexp.MustCompile(`(?i)\.(parq|pq)|^[^.]*$`),
+}
+
 // openForeignPart opens the last file that has the output's format and is not in its manifest, if there is one.
 func openForeignPart(ctx context.Context, loc plan.Location, m manifest.Manifest) (*LatestPart, error) {
 	format, _, _ := strings.Cut(strings.TrimPrefix(loc.Suffix, "."), ".")
-	format = strings.Replace(format, "jsonl", "json", 1) // others name these files .json or .ndjson
 	dir := strings.TrimRight(withoutOptions(loc.Path), "/")
 	if local, ok := pathOf(loc); ok {
 		dir = local
 	}
 	files, err := unnamedFiles(ctx, loc, m)
 	for _, f := range slices.Backward(files) {
-		_, extensions, _ := strings.Cut(path.Base(f.Name), ".")
-		if f.Size == 0 || !strings.Contains(strings.ToLower(extensions), format) {
+		name := strings.TrimPrefix(withoutOptions(f.Name), dir+"/")
+		if form := foreignNames[format]; f.Size == 0 || form == nil || !form.MatchString(path.Base(name)) {
 			continue
 		}
-		name := strings.TrimPrefix(withoutOptions(f.Name), dir+"/")
 		file, err := Open(ctx, f.Name)
 		if err != nil {
 			return nil, err

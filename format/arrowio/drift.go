@@ -50,6 +50,8 @@ func driftColumn(f arrow.Field) drift.Column {
 	switch t := f.Type.(type) {
 	case *arrow.MapType:
 		return drift.Column{Name: f.Name, Type: drift.Map, Fields: driftColumn(t.ElemField()).Fields}
+	case *arrow.DictionaryType:
+		return driftColumn(arrow.Field{Name: f.Name, Type: t.ValueType})
 	case arrow.ListLikeType:
 		return drift.List(f.Name, driftColumn(t.ElemField()))
 	case *arrow.StructType:
@@ -64,8 +66,10 @@ func driftType(t arrow.DataType) string {
 		return drift.Integer
 	case arrow.IsFloating(id):
 		return drift.Float
-	case arrow.IsBaseBinary(id):
+	case arrow.IsBaseBinary(id), id == arrow.STRING_VIEW, id == arrow.BINARY_VIEW:
 		return drift.String
+	case id == arrow.TIMESTAMP:
+		return drift.Time
 	}
 	return t.String()
 }

@@ -46,7 +46,7 @@ func (w *writer) CompareColumns(name string, part *io.SectionReader) (none colum
 		header[i] = bareName(header[i])
 	}
 	var sample drift.Sample
-	values := map[string][]string{} // by column, without the empty ones
+	values := map[string][]string{} // by column
 	for n := 0; sample.Wants(n, rows.InputOffset()); n++ {
 		row, err := rows.Read()
 		if err == io.EOF {
@@ -55,7 +55,7 @@ func (w *writer) CompareColumns(name string, part *io.SectionReader) (none colum
 			return none, err
 		}
 		for i, cell := range row[:min(len(row), len(header))] {
-			if cell != "" {
+			if cell != "" && !meansNoValue(cell) {
 				values[header[i]] = append(values[header[i]], withoutQuote(cell))
 			}
 		}

@@ -25,10 +25,12 @@ const (
 // noValues are words that usually mean no value, in lower case.
 const noValues = ` null (null) <null> nil none \n na n/a <na> nan nat - -- ? . #n/a #null! #div/0! #ref! #value! #name? #num! `
 
+func meansNoValue(word string) bool { return strings.Contains(noValues, " "+strings.ToLower(word)+" ") }
+
 // advice says what to do about a field that does not fit its column's type, if there is specific advice.
 func advice(field string, err error) string {
 	word := trim(field)
-	if strings.Contains(noValues, " "+strings.ToLower(word)+" ") || strings.HasPrefix(word, "0000-00-00") { // MySQL's date without a value, perhaps with a time of day
+	if meansNoValue(word) || strings.HasPrefix(word, "0000-00-00") { // MySQL's date without a value, perhaps with a time of day
 		return fmt.Sprintf(": if that means no value, make the column an Optional and give Read the option csvio.Null(%q)", word)
 	}
 	if h, ok := errors.AsType[hint](err); ok {

@@ -51,7 +51,6 @@ func driftColumns(group *parquet.Node) (all []drift.Column) {
 	return all
 }
 
-// driftColumn knows lists and maps only as Fletch writes them.
 func driftColumn(n *parquet.Node) drift.Column {
 	switch {
 	case !n.IsGroup():
@@ -60,14 +59,18 @@ func driftColumn(n *parquet.Node) drift.Column {
 		return drift.Column{Name: n.Name, Type: drift.Map, Fields: driftColumns(n.Children[0]), ByPosition: true}
 	case n.Logical.Kind == parquet.List && len(n.Children) == 1 && len(n.Children[0].Children) == 1:
 		return drift.List(n.Name, driftColumn(n.Children[0].Children[0]))
+	case n.Logical.Kind == parquet.List && len(n.Children) == 1: // the older form, without a level in between
+		return drift.List(n.Name, driftColumn(n.Children[0]))
 	}
 	return drift.Column{Name: n.Name, Type: drift.Struct, Fields: driftColumns(n)}
 }
 
 func driftType(n *parquet.Node) string {
 	switch kind := n.Logical.Kind; {
-	case kind == parquet.Timestamp:
-		return "timestamp" // in any unit
+	case kind == parquet.Null:
+		return drift.Null
+	case kind == parquet.Timestamp || n.Type == parquet.Int96:
+		return drift.Time
 	case kind == parquet.Decimal || kind == parquet.Date:
 		return n.Logical.String()
 	case n.Type == parquet.Int32 || n.Type == parquet.Int64:

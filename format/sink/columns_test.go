@@ -407,11 +407,15 @@ func (l lake) moveParts(to string) {
 	if err := os.MkdirAll(to, 0o700); err != nil {
 		l.Fatal(err)
 	}
+	others := strings.NewReplacer("jsonl", "json", "arrow", "feather")
 	for _, part := range l.parts() {
 		_, suffix, _ := strings.Cut(filepath.Base(part), ".")
-		if err := os.Rename(part, filepath.Join(to, "export."+strings.Replace(suffix, "jsonl", "json", 1))); err != nil {
+		if err := os.Rename(part, filepath.Join(to, "export."+others.Replace(suffix))); err != nil {
 			l.Fatal(err)
 		}
+	}
+	if err := os.RemoveAll("lake"); err != nil {
+		l.Fatal(err)
 	}
 }
 
@@ -424,7 +428,24 @@ func TestAppendToFilesOfAnotherProgram(t *testing.T) {
 		}
 		l.says(appendRows[wide](l, "export")) // a part without rows has no say
 		l.says(appendRows(l, "export", renamed{}), "error", "than export.", `it adds "Amount"; it lacks "Cents":`)
-		l.says(appendRows(l, "export", narrow{})) // as if the other program had added an index
+		l.says(appendRows(l, "export", narrow{}), "error", `it lacks "Cents":`)
+		l.says(appendRows(l, "export", retyped{}), "error", `it changes "Cents" from`)
+		l.says(appendRows(l, "export", wide{}))
+
+		appendRows(l, "lake", struct {
+			Day   string
+			ID    int64
+			Index int64 `fletch:"__index_level_0__"`
+		}{})
+		l.moveParts("days/Day=d1")
+		l.says(appendBy(l, "Day", struct {
+			Day   string
+			ID    int64
+			Cents *int64
+		}{Day: "d2"}))
+		if err := os.RemoveAll("days"); err != nil {
+			l.Fatal(err)
+		}
 
 		appendRows(l, "lake", wide{1, 5})
 		l.moveParts("days/Date=d1")
@@ -448,21 +469,31 @@ func TestAppendToCSVOfASpreadsheet(t *testing.T) {
 	}
 }
 
-// TestAppendRefusesColumnsCommittedMeanwhile lets another job commit after the tasks have found the output empty.
+// appendWhileOtherCommits appends to lake, and lets another job commit after the tasks have found it empty.
+func appendWhileOtherCommits[T any](l lake) string {
+	appendRows(l, "other", wide{1, 5})
+	job := engine.NewJob("append")
+	const rows = 100_000 // the writer has had batches by then
+	all := engine.Process(engine.FromSlice(job, []int{rows}), func(_ *engine.Task, n int, emit func(T)) error {
+		for range n {
+			emit(*new(T))
+		}
+		return os.Rename("other", "lake")
+	})
+	said := writeLake(l, job, all, "lake", sink.Append())
+	if len(l.parts()) != 1 {
+		l.Errorf("the parts are %q, want only that of the other job", l.parts())
+	}
+	return said
+}
+
 func TestAppendRefusesColumnsCommittedMeanwhile(t *testing.T) {
 	eachFormat(t, func(l lake) {
-		appendRows(l, "other", wide{1, 5})
-		job := engine.NewJob("append")
-		const last = 100_000 // the writer has had batches by then
-		rows := engine.Process(engine.FromSlice(job, []int{last}), func(_ *engine.Task, n int, emit func(renamed)) error {
-			for range n {
-				emit(renamed{})
-			}
-			return os.Rename("other", "lake")
-		})
-		l.says(writeLake(l, job, rows, "lake", sink.Append()), "error", `it adds "Amount"; it lacks "Cents":`)
-		if len(l.parts()) != 1 {
-			l.Errorf("the parts are %q, want only that of the other job", l.parts())
-		}
+		l.says(appendWhileOtherCommits[renamed](l), "error", `it adds "Amount"; it lacks "Cents":`)
 	})
+	for _, format := range []string{"parquet", "arrow"} {
+		t.Chdir(t.TempDir())
+		l := lake{t, format}
+		l.says(appendWhileOtherCommits[retyped](l), "error", `it changes "Cents" from integer`)
+	}
 }

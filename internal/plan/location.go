@@ -23,7 +23,7 @@ type Location struct {
 	CopyOf string `json:"copy_of,omitempty"`
 	// ByManifest makes an output on a file system commit as one in a store does. It has no effect on other outputs.
 	ByManifest bool `json:"by_manifest,omitempty"`
-	// Members are the paths of the records' columns and nested fields, if the manifest is to store them for later appends.
+	// Members are the records' columns and nested fields, as PATH:KIND, if the manifest is to store them for appends.
 	Members []string `json:"-"`
 	// Table marks a connector that writes a table. Its path is made absolute like that of a directory, and its input
 	// is an exchange with the preceding ID, whose tasks write files too. Only the table formats may set it.

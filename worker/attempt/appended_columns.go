@@ -72,10 +72,7 @@ func compareWithLatest(ctx context.Context, g *plan.Graph, sink int, writer colu
 		return err
 	}
 	changes, err := writer.CompareColumns(part.Name, io.NewSectionReader(part, 0, part.Size()))
-	switch {
-	case part.IsForeign && !changes.MayRename(): // other programs add columns, and have their own types and dialects
-		return nil
-	case err != nil:
+	if err != nil && !part.IsForeign { // another program's file may have a form that only the readers know
 		return fmt.Errorf("compare the columns with %s in %s: %w; if that part is damaged, restore or delete it",
 			part.Name, output, err)
 	}

@@ -33,6 +33,8 @@ const (
 	Integer = "integer"
 	Float   = "float"
 	String  = "string or bytes"
+	Time    = "timestamp" // in any unit
+	Null    = "null"      // it has no values, so it fits any type
 )
 
 // List returns the column of a list.
@@ -81,6 +83,7 @@ func compare(c *columns.Changes, prefix string, stored, written []Column) {
 		switch i := index(stored, now.Name); {
 		case i < 0:
 			c.Add(prefix+now.Name, now.Nullable)
+		case stored[i].Type == Null:
 		case stored[i].Type != now.Type:
 			c.Retype(prefix+now.Name, stored[i].Type, now.Type)
 		default:

@@ -42,8 +42,12 @@ func (c *Changes) Add(column string, nullable bool) {
 	}
 }
 
-// Remove notes a column that only the output has.
-func (c *Changes) Remove(column string) { note(&c.removed, "%.60q", column) }
+// Remove notes a column that only the output has, unless it is the unnamed index that pandas writes.
+func (c *Changes) Remove(column string) {
+	if column != "" && !strings.HasPrefix(column, "__index_level_") {
+		note(&c.removed, "%.60q", column)
+	}
+}
 
 // Retype notes a column whose type differs.
 func (c *Changes) Retype(column, was, now string) {
@@ -60,9 +64,6 @@ func note(list *[]string, format string, args ...any) {
 	}
 }
 
-// MayRename reports whether the job both lacks a column and adds one.
-func (c Changes) MayRename() bool { return len(c.removed) > 0 && len(c.added)+len(c.addedNullable) > 0 }
-
 // String is empty if the job may append.
 func (c Changes) String() string {
 	var clauses []string
@@ -72,7 +73,7 @@ func (c Changes) String() string {
 		}
 	}
 	add("adds", c.added)
-	if len(c.added) == 0 && c.MayRename() {
+	if len(c.added) == 0 && len(c.removed) > 0 { // one of them may be the new name
 		add("adds", c.addedNullable)
 	}
 	add("lacks", c.removed)
@@ -82,6 +83,9 @@ func (c Changes) String() string {
 
 // Refuse returns the error of a job that would append to an output with a part of other columns, or nil.
 func (c Changes) Refuse(to plan.Location, part string) error {
+	for _, column := range to.By { // other programs may store these in the files too
+		c.removed = slices.DeleteFunc(c.removed, func(phrase string) bool { return phrase == fmt.Sprintf("%.60q", column) })
+	}
 	if c.String() == "" {
 		return nil
 	}

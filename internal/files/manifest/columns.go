@@ -1,29 +1,48 @@
 package manifest
 
 import (
+	"maps"
 	"slices"
+	"strings"
 
 	"fletch/engine/plan"
 	"fletch/internal/files/columns"
 )
 
-// CheckColumns refuses an append that lacks some of the Members, or has other columns in its directories than the last
-// part. The commit checks that too, because another job may have changed the output since the tasks have looked at it.
+// CheckColumns refuses an append that lacks or retypes some of the Members, or has other columns in its
+// directories than the last part. The commit checks that too, because another job may have changed the output since
+// the tasks have looked at it.
 func (m Manifest) CheckColumns(loc plan.Location) error {
 	if loc.Mode != plan.Append || len(m.Parts) == 0 {
 		return nil
 	}
 	last := m.Parts[len(m.Parts)-1].Name
 	changes := columns.CompareDirectories(last, loc.By)
-	for _, member := range loc.Members {
-		if !slices.Contains(m.Members, member) {
-			changes.Add(member, true) // the tasks find out whether it is nullable
+	stored, written := kindsOf(m.Members), kindsOf(loc.Members)
+	for _, name := range slices.Sorted(maps.Keys(written)) {
+		if _, ok := stored[name]; !ok {
+			changes.Add(name, true) // the tasks find out whether it is nullable
 		}
 	}
-	for _, member := range m.Members {
-		if len(loc.Members) > 0 && !slices.Contains(loc.Members, member) {
-			changes.Remove(member)
+	for _, name := range slices.Sorted(maps.Keys(stored)) {
+		if now, ok := written[name]; !ok && len(written) > 0 {
+			changes.Remove(name)
+		} else if ok && stored[name] != "" && stored[name] != now {
+			changes.Retype(name, stored[name], now)
 		}
 	}
 	return changes.Refuse(loc, last)
+}
+
+// kindsOf returns the kinds of members by their paths.
+func kindsOf(members []string) map[string]string {
+	kinds := map[string]string{}
+	for _, member := range members {
+		name, kind := member, ""
+		if i := strings.LastIndexByte(member, ':'); i >= 0 {
+			name, kind = member[:i], member[i+1:]
+		}
+		kinds[name] = kind
+	}
+	return kinds
 }
