@@ -13,8 +13,8 @@ import (
 
 // arrowSchemaOf returns the metadata ARROW:schema for a result of schemaOf, or "" if the file needs none. Only this metadata can say that a
 // list has a fixed size. Readers apply it to all columns, so the others get the types that they have without it.
-func arrowSchemaOf(root *parquet.Node) (string, error) {
-	var m arrowMapping
+func arrowSchemaOf(root *parquet.Node, types []arrow.DataType) (string, error) {
+	m := arrowMapping{types: types}
 	schema := arrow.NewSchema(m.fields(root, false), nil)
 	if !m.needed {
 		return "", nil
@@ -29,7 +29,8 @@ func arrowSchemaOf(root *parquet.Node) (string, error) {
 
 // arrowMapping gives Arrow types to the nodes of a schema.
 type arrowMapping struct {
-	needed bool // a list has got a fixed size
+	types  []arrow.DataType // of the records, by column
+	needed bool             // a list has got a fixed size
 }
 
 // fields returns the children of a group. nullable says that a struct around them, within the innermost list, may be null.
@@ -44,7 +45,7 @@ func (m *arrowMapping) fields(group *parquet.Node, nullable bool) (fields []arro
 func (m *arrowMapping) typeOf(n *parquet.Node, nullable bool) arrow.DataType {
 	switch {
 	case !n.IsGroup():
-		return arrowLeaf(n)
+		return arrowLeaf(n, m.types[n.Column])
 	case n.Logical.Kind == parquet.Plain:
 		return arrow.StructOf(m.fields(n, nullable)...)
 	}
@@ -61,28 +62,17 @@ func (m *arrowMapping) typeOf(n *parquet.Node, nullable bool) arrow.DataType {
 	}
 }
 
-func arrowLeaf(n *parquet.Node) arrow.DataType {
-	p := &arrow.PrimitiveTypes
+// arrowLeaf returns the type that readers give a column whose values have the type t in the records.
+func arrowLeaf(n *parquet.Node, t arrow.DataType) arrow.DataType {
 	switch l := n.Logical; {
-	case l.Kind == parquet.String:
-		return arrow.BinaryTypes.String
-	case l.Kind == parquet.Date:
-		return p.Date32
 	case l.Kind == parquet.Timestamp && l.Nanos == 1:
 		return arrow.FixedWidthTypes.Timestamp_ns
 	case l.Kind == parquet.Timestamp:
 		return arrow.FixedWidthTypes.Timestamp_us
-	case l.Kind == parquet.Decimal:
-		return &arrow.Decimal128Type{Precision: l.Precision, Scale: l.Scale}
-	case l.Kind == parquet.Integer && l.Signed:
-		return map[int8]arrow.DataType{8: p.Int8, 16: p.Int16, 32: p.Int32, 64: p.Int64}[l.Bits]
-	case l.Kind == parquet.Integer:
-		return map[int8]arrow.DataType{8: p.Uint8, 16: p.Uint16, 32: p.Uint32, 64: p.Uint64}[l.Bits]
-	case n.Type == parquet.FixedLenByteArray:
+	case t.ID() == arrow.DURATION:
+		return arrow.PrimitiveTypes.Int64
+	case t.ID() == arrow.FIXED_SIZE_LIST: // of bytes
 		return &arrow.FixedSizeBinaryType{ByteWidth: int(n.Length)}
 	}
-	return map[parquet.Type]arrow.DataType{
-		parquet.Boolean: arrow.FixedWidthTypes.Boolean, parquet.ByteArray: arrow.BinaryTypes.Binary,
-		parquet.Int32: p.Int32, parquet.Int64: p.Int64, parquet.Float: p.Float32, parquet.Double: p.Float64,
-	}[n.Type]
+	return t
 }

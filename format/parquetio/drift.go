@@ -13,7 +13,7 @@ import (
 
 // noteUnread notes the columns of a file that no field takes.
 func (r *reader) noteUnread(f *file) {
-	fields, _ := schemaOf(r.records, 1) //nolint:errcheck // it also has the names of fields that can't be written
+	fields, _, _ := schemaOf(r.records, 1) //nolint:errcheck // it also has the names of fields that can't be written
 	readnotes.NoteUnread(r.ctx, f.in.Path, drift.Unread(driftColumns(f.footer.Root), driftColumns(fields)))
 }
 

@@ -67,7 +67,7 @@ func newSink(typ reflect.Type, dir string, options []sink.Option) form.Sink {
 		out.Err = err
 	}
 	if err == nil {
-		_, out.Err = schemaOf(columns.Schema, unit)
+		_, _, out.Err = schemaOf(columns.Schema, unit)
 		out.Check = columns.Refuse
 	}
 	out.Open = func(t *engine.Task, to io.Writer) (engine.Writer, error) {

@@ -12,22 +12,22 @@ import (
 	"fletch/format/internal/writecheck"
 )
 
-// schemaOf returns the schema of the files that hold records of an Arrow schema.
-func schemaOf(schema *arrow.Schema, timeNanos int64) (*parquet.Node, error) {
+// schemaOf returns the schema of the files that hold records of an Arrow schema, and the type of each column's values.
+func schemaOf(schema *arrow.Schema, timeNanos int64) (*parquet.Node, []arrow.DataType, error) {
 	s := &schemaWriter{timeNanos: timeNanos}
 	root := &parquet.Node{Name: "schema", Column: -1}
 	for _, f := range schema.Fields() {
 		s.add(root, f)
 	}
-	if s.columns == 0 && s.err == nil {
+	if len(s.types) == 0 && s.err == nil {
 		s.err = errors.New("the records have no fields, so the file would have no columns: give their type an exported field")
 	}
-	return root, s.err
+	return root, s.types, s.err
 }
 
 type schemaWriter struct {
-	timeNanos int64 // the unit of times
-	columns   int
+	timeNanos int64            // the unit of times
+	types     []arrow.DataType // by column
 	err       error
 }
 
@@ -94,8 +94,8 @@ func (s *schemaWriter) list(n *parquet.Node, t arrow.DataType) {
 
 // column makes a node a column.
 func (s *schemaWriter) column(n *parquet.Node, t arrow.DataType) {
-	n.Column = s.columns
-	s.columns++
+	n.Column = len(s.types)
+	s.types = append(s.types, t)
 	if size, ok := cast.ByteArray(t); ok {
 		n.Type, n.Length = parquet.FixedLenByteArray, int32(size)
 		return

@@ -12,11 +12,11 @@ import (
 
 // Encoding is how package tablesink reaches the writer, through probe.With.
 func (*options) Encoding(records *arrow.Schema) (*tablescan.Encoding, error) {
-	root, err := schemaOf(records, timeNanos(nil))
+	root, types, err := schemaOf(records, timeNanos(nil))
 	if err != nil {
 		return nil, err
 	}
-	e, types := &tablescan.Encoding{Root: root, Encode: encodingsOf(root, records)}, leafTypes(nil, records.Fields())
+	e := &tablescan.Encoding{Root: root, Encode: encodingsOf(root, types)}
 	for i, n := range leavesOf(nil, root) {
 		if e.Types = append(e.Types, storedType(n)); types[i].ID() == arrow.DURATION {
 			e.Types[i].Kind = cast.Duration

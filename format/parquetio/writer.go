@@ -10,8 +10,6 @@ import (
 	"fletch/engine/batch/gather"
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/format/internal/cast"
-	"fletch/format/internal/jsontext"
 	"fletch/format/internal/parquet"
 )
 
@@ -56,13 +54,13 @@ type pageIndex struct {
 }
 
 func newWriter(schema *arrow.Schema, timeNanos int64, out io.Writer) (*writer, error) {
-	root, err := schemaOf(schema, timeNanos)
+	root, types, err := schemaOf(schema, timeNanos)
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
-	w, err := newShredder(root, encodingsOf(root, schema)).writeTo(out)
+	w, err := newShredder(root, encodingsOf(root, types)).writeTo(out)
 	if err == nil {
-		w.arrow, err = arrowSchemaOf(root)
+		w.arrow, err = arrowSchemaOf(root, types)
 	}
 	return w, err
 }
@@ -78,8 +76,7 @@ func (s *shredder) writeTo(out io.Writer) (*writer, error) {
 }
 
 // encodingsOf returns the encoding of each column of a result of schemaOf.
-func encodingsOf(root *parquet.Node, records *arrow.Schema) (all []encode) {
-	types := leafTypes(nil, records.Fields())
+func encodingsOf(root *parquet.Node, types []arrow.DataType) (all []encode) {
 	for i, n := range leavesOf(nil, root) {
 		all = append(all, encodingOf(n, types[i]))
 	}
@@ -95,24 +92,6 @@ func leavesOf(leaves []*parquet.Node, n *parquet.Node) []*parquet.Node {
 		leaves = leavesOf(leaves, child)
 	}
 	return leaves
-}
-
-// leafTypes adds the types of the values that the fields hold, in the order of the file's columns.
-func leafTypes(types []arrow.DataType, fields []arrow.Field) []arrow.DataType {
-	for _, f := range fields {
-		element, isList := elementOf(f.Type)
-		_, isBytes := cast.ByteArray(f.Type)
-		group, isStruct := f.Type.(*arrow.StructType)
-		switch {
-		case isList && !isBytes:
-			types = leafTypes(types, []arrow.Field{element})
-		case isStruct && !jsontext.IsTime(group):
-			types = leafTypes(types, group.Fields())
-		default:
-			types = append(types, f.Type)
-		}
-	}
-	return types
 }
 
 func (w *writer) write(p []byte) error {
