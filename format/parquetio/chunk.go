@@ -210,27 +210,23 @@ func (c *chunkWriter) recycle() {
 func total(n *parquet.Node, parts []parquet.Statistics) parquet.Statistics {
 	all := parquet.Statistics{AllNull: true}
 	var bounds [][]byte
-	known := true
 	for _, s := range parts {
 		all.Nulls, all.AllNull = all.Nulls+s.Nulls, all.AllNull && s.AllNull
-		if s.Min == nil || s.Max == nil {
-			known = known && s.AllNull
-			continue
-		}
 		bounds = append(bounds, s.Min, s.Max)
 	}
-	if known {
+	if !slices.ContainsFunc(parts, lacksBounds) {
 		all.Min, all.Max = extremesAmong(n, bounds...)
 	}
 	return all
 }
 
-// pageStatistics returns the statistics for the index of the pages. There can be none unless each page has bounds or nothing but nulls.
+// lacksBounds reports whether a page has values, but no bounds.
+func lacksBounds(s parquet.Statistics) bool { return !s.AllNull && (s.Min == nil || s.Max == nil) }
+
+// pageStatistics returns the statistics for the index of the pages. There can be none if a page lacks bounds.
 func (c *chunkWriter) pageStatistics() []parquet.Statistics {
-	for _, s := range c.stats {
-		if !s.AllNull && (s.Min == nil || s.Max == nil) {
-			return nil
-		}
+	if slices.ContainsFunc(c.stats, lacksBounds) {
+		return nil
 	}
 	return c.stats
 }

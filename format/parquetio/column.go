@@ -193,17 +193,17 @@ func (c *column) take(p *columnBatch, n, most int) (int, error) {
 	return n, nil
 }
 
-// entriesWith returns how many entries end with the given number of values.
-func entriesWith(def []uint8, level uint8, values int) int {
-	for i, l := range def {
-		if values == 0 {
+// entriesWith returns the length of the shortest beginning of the levels that has one of them n times.
+func entriesWith(levels []uint8, level uint8, n int) int {
+	for i, l := range levels {
+		if n == 0 {
 			return i
 		}
 		if l == level {
-			values--
+			n--
 		}
 	}
-	return len(def)
+	return len(levels)
 }
 
 // valuesOf adds the next n values of the page to p, or their dictionary indices if all of its values can be indices.
@@ -301,11 +301,7 @@ func (c *column) jump(row int64) error {
 			return err
 		}
 	}
-	i := 0
-	for i+1 < len(c.index) && c.index[i+1].Row <= row {
-		i++
-	}
-	to := c.index[i]
+	to := pageOf(c.index, row)
 	if to.Row <= c.row || to.Start < c.stream.pos {
 		return nil
 	}

@@ -83,12 +83,7 @@ func (p *columnBatch) from(row int64) *columnBatch {
 	}
 	entries := n
 	if p.rep != nil {
-		entries = 0
-		for begun := 0; entries < p.entries && (p.rep[entries] > 0 || begun < n); entries++ {
-			if p.rep[entries] == 0 {
-				begun++
-			}
-		}
+		entries = entriesWith(p.rep, 0, n+1) - 1 // before the one that begins the row
 	}
 	values := entries
 	if p.def != nil {

@@ -126,9 +126,9 @@ func (d *chunkDictionary) dataOf(indices *flat.Values, n int, valid *memory.Buff
 }
 
 // ascending fills rows with 0, 1 and so on.
-func ascending(rows []uint32) []uint32 {
+func ascending[E int | uint32](rows []E) []E {
 	for i := range rows {
-		rows[i] = uint32(i)
+		rows[i] = E(i)
 	}
 	return rows
 }

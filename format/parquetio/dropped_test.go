@@ -114,7 +114,7 @@ func TestDroppedRowsOfSharedGroup(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.file.close()
-	own := setOfRanges([]rows{{30, 70}})
+	own := spans[int64]{edges: []int64{30, 70}}
 	if _, _, err := s.prune(&group{Group: &s.file.footer.Groups[0], scan: s}, own); err != nil || *keys.Dropped != 40 {
 		t.Errorf("%d rows are dropped, want the task's 40: %v", *keys.Dropped, err)
 	}

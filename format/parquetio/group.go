@@ -62,18 +62,20 @@ func (g *group) pages(column int) []input.Span {
 		return []input.Span{{From: all.From, To: arrived, Skipped: true}, {From: arrived, To: all.To}}
 	}
 	places := g.places[column]
-	pageOf := func(row int64) parquet.PagePlace {
-		return places[sort.Search(len(places), func(i int) bool { return places[i].Row > row })-1]
-	}
 	out, row := []input.Span{span(c.Start, places[0].Start)}, int64(0) // the dictionary
 	for _, run := range g.runs {
 		if run.from-row >= batchRows { // see column.jump
 			row = run.from
 		}
-		last := pageOf(run.to - 1)
-		out, row = append(out, span(pageOf(row).Start, last.Start+last.Bytes)), run.to
+		last := pageOf(places, run.to-1)
+		out, row = append(out, span(pageOf(places, row).Start, last.Start+last.Bytes)), run.to
 	}
 	return out
+}
+
+// pageOf returns the page that has a row.
+func pageOf(places []parquet.PagePlace, row int64) parquet.PagePlace {
+	return places[sort.Search(len(places), func(i int) bool { return places[i].Row > row })-1]
 }
 
 // wrong adds the names of the file and the row group to an error.

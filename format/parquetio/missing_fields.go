@@ -1,6 +1,7 @@
 package parquetio
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -61,9 +62,7 @@ func namesIn(group *parquet.Node, fields []*field) arrow.DataType {
 	}
 	children := make([]arrow.Field, len(group.Children))
 	for i, n := range group.Children {
-		if children[i] = (arrow.Field{Name: n.Name, Type: inner[n]}); inner[n] == nil {
-			children[i].Type = arrow.Null
-		}
+		children[i] = arrow.Field{Name: n.Name, Type: cmp.Or[arrow.DataType](inner[n], arrow.Null)}
 	}
 	return arrow.StructOf(children...)
 }

@@ -24,11 +24,7 @@ func envOf(r *probe.Request) *taskEnv {
 // Describe implements probe.Columnar.
 func (*options) Describe(r *probe.Request, _ int) (d probe.Description, err error) {
 	f, err := openFile(envOf(r), r.File, func(f *parquet.Footer) []int {
-		all := make([]int, f.Columns)
-		for i := range all {
-			all[i] = i
-		}
-		return all
+		return ascending(make([]int, f.Columns))
 	})
 	if err != nil {
 		return d, err

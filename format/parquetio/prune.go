@@ -12,14 +12,6 @@ import (
 // rows is a range of rows of a row group.
 type rows struct{ from, to int64 }
 
-// setOfRanges is the reverse of rangesOf. The ranges are in order, and no two are adjacent.
-func setOfRanges(ranges []rows) (set spans[int64]) {
-	for _, r := range ranges {
-		set.edges = append(set.edges, r.from, r.to)
-	}
-	return set
-}
-
 // rangesOf returns the ranges that a set of rows consists of.
 func rangesOf(set spans[int64]) (out []rows) {
 	edges := set.and(spans[int64]{edges: []int64{0, math.MaxInt64}}).edges

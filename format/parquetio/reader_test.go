@@ -227,7 +227,7 @@ func TestSample(t *testing.T) {
 		s := sampler{oneIn: oneIn}
 		var chosen, early int64
 		for i := range groups {
-			for _, r := range s.choose(&g, rows{0, g.Rows}) {
+			for _, r := range rangesOf(s.choose(&g, rows{0, g.Rows})) {
 				if chosen += r.to - r.from; i < groups/2 {
 					early += r.to - r.from
 				}

@@ -107,11 +107,11 @@ func (s *scan) plan(sample *sampler) (*group, error) {
 	if within.from == within.to {
 		return g, nil
 	}
-	runs := sample.choose(g.Group, within)
-	if len(runs) == 0 {
+	sampled := sample.choose(g.Group, within)
+	if sampled.empty() {
 		return g, nil
 	}
-	match, open, err := s.prune(g, setOfRanges(runs))
+	match, open, err := s.prune(g, sampled)
 	if g.runs = rangesOf(match); err != nil || len(g.runs) == 0 {
 		return g, err
 	}

@@ -1,6 +1,8 @@
 package parquetio
 
 import (
+	"sort"
+
 	"fletch/engine/plan"
 	"fletch/format/internal/parquet"
 )
@@ -43,16 +45,11 @@ func rowsIn(g *parquet.Group, in plan.FileRange, size int64) rows {
 	middle := func(block int64) int64 {
 		return min(g.Start+g.Bytes/blocks*block+g.Bytes/blocks/2, in.Size-1)
 	}
-	first := int64(0)
-	for first < blocks && middle(first) < in.Offset {
-		first++
+	firstRowFrom := func(offset int64) int64 {
+		block := int64(sort.Search(int(blocks), func(i int) bool { return middle(int64(i)) >= offset }))
+		return g.Rows/blocks*block + min(block, g.Rows%blocks)
 	}
-	last := first
-	for last < blocks && middle(last) < in.Offset+in.Length {
-		last++
-	}
-	row := func(block int64) int64 { return g.Rows/blocks*block + min(block, g.Rows%blocks) }
-	return rows{row(first), row(last)}
+	return rows{firstRowFrom(in.Offset), firstRowFrom(in.Offset + in.Length)}
 }
 
 // sampler chooses the rows of a sample. See plan.Split.OneIn.
@@ -67,14 +64,14 @@ func newSampler(split plan.Split) *sampler { return &sampler{oneIn: int64(max(sp
 const runBytes = 512 << 10
 
 // choose returns the rows of a group that belong to the sample.
-func (s *sampler) choose(g *parquet.Group, within rows) (out []rows) {
+func (s *sampler) choose(g *parquet.Group, within rows) (out spans[int64]) {
 	if s.oneIn == 1 {
-		return []rows{within}
+		return spans[int64]{edges: []int64{within.from, within.to}}
 	}
 	length := max(g.Rows/max(g.Bytes/runBytes, 1), 1)
 	for from := within.from; from < within.to; from += length {
 		if s.runs%s.oneIn == s.oneIn/2 {
-			out = append(out, rows{from, min(from+length, within.to)})
+			out.edges = append(out.edges, from, min(from+length, within.to))
 		}
 		s.runs++
 	}

@@ -73,12 +73,7 @@ func (l *variantList) offset(i int) int {
 	return min(littleEndian(l.offsets[i*l.sizeEach:][:l.sizeEach]), len(l.data))
 }
 
-func littleEndian(b []byte) (n int) {
-	for i, digit := range b {
-		n |= int(digit) << (8 * i)
-	}
-	return n
-}
+func littleEndian(b []byte) int { return int(firstWord(b)) }
 
 // write appends the VARIANT in a slot.
 func (w *variantWriter) write(s *shredding, slot int) (err error) {
