@@ -126,7 +126,7 @@ func (r *reader) planGroup(s *scan) error {
 		return r.closeIfDone(s)
 	}
 	g.number = r.number
-	r.groups, r.number, s.planned = append(r.groups, g), r.number+1, s.planned+1
+	r.groups, r.number = append(r.groups, g), r.number+1
 	if g.whole = g.bounds != nil; g.whole || s.file.ahead == nil {
 		return nil
 	}
@@ -174,7 +174,6 @@ func (r *reader) prefetch() {
 
 // ended releases the pages of a row group that has ended.
 func (r *reader) ended(g *group) {
-	g.scan.planned--
 	if !g.matched {
 		r.streak, r.misled = 0, r.misled || g.expected
 	}
@@ -183,7 +182,7 @@ func (r *reader) ended(g *group) {
 
 // closeIfDone closes a file that has no more row groups to read.
 func (r *reader) closeIfDone(s *scan) error {
-	if s.planned > 0 || s.unplanned() {
+	if s.unplanned() || slices.ContainsFunc(r.groups, func(g *group) bool { return g.scan == s }) {
 		return nil
 	}
 	return r.closeFile(s)

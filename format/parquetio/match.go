@@ -184,18 +184,18 @@ func (t *table) matchType(out *field) (*field, error) {
 			return t.listGroup(out)
 		}
 		if _, ok := cast.ByteArray(f.Type); !ok {
-			return nil, t.mismatch(out)
+			return nil, mismatch(out)
 		}
 	}
 	if node.IsGroup() {
-		return nil, t.mismatch(out)
+		return nil, mismatch(out)
 	}
 	codec, ok := conversionOf(node, f.Type, t.arrow)
 	if jsontext.Marked(f, shredded) {
 		codec, ok = variantsOf(node)
 	}
 	if !ok {
-		return nil, t.mismatch(out)
+		return nil, mismatch(out)
 	}
 	out.of = len(t.columns)
 	t.columns = append(t.columns, &leaf{node: node, path: path, as: f.Type, codec: codec})
@@ -214,7 +214,7 @@ func (t *table) within(out *field, node *parquet.Node, inner arrow.Field, path s
 
 func (t *table) structure(out *field, typ *arrow.StructType) (*field, error) {
 	if !out.node.IsGroup() || out.node.Logical.Kind == parquet.List || out.node.Logical.Kind == parquet.Map {
-		return nil, t.mismatch(out)
+		return nil, mismatch(out)
 	}
 	out.kind, out.of = ofStruct, -1
 	for _, f := range typ.Fields() {
@@ -252,7 +252,7 @@ func (t *table) levelsOf(node *parquet.Node) int {
 func (t *table) listGroup(out *field) (*field, error) {
 	node := out.node
 	if len(node.Children) != 1 || node.Children[0].Repetition != parquet.Repeated {
-		return nil, t.mismatch(out)
+		return nil, mismatch(out)
 	}
 	repeated := node.Children[0]
 	switch {
@@ -268,7 +268,7 @@ func (t *table) listGroup(out *field) (*field, error) {
 func (t *table) list(out *field, repeated, element *parquet.Node) (*field, error) {
 	inner, ok := elementOf(out.Type)
 	if !ok {
-		return nil, t.mismatch(out)
+		return nil, mismatch(out)
 	}
 	if out.kind = ofList; out.Type.ID() == arrow.FIXED_SIZE_LIST {
 		out.kind = ofArray
@@ -299,7 +299,7 @@ func (t *table) entries(out *field, repeated *parquet.Node) (*field, error) {
 	inner, ok := elementOf(out.Type)
 	pair, isStruct := inner.Type.(*arrow.StructType)
 	if !ok || !isStruct || pair.NumFields() != 2 || !repeated.IsGroup() || len(repeated.Children) > 2 {
-		return nil, t.mismatch(out)
+		return nil, mismatch(out)
 	}
 	named := repeated.Once()
 	named.Children = nil
@@ -313,8 +313,8 @@ func (t *table) entries(out *field, repeated *parquet.Node) (*field, error) {
 }
 
 // mismatch says which types do not fit, and what does.
-func (t *table) mismatch(f *field) error {
-	return fmt.Errorf("column %q is %v, which does not fit into %s without loss: %s", f.path, f.node, goType(f.Field), t.advice(f.node))
+func mismatch(f *field) error {
+	return fmt.Errorf("column %q is %v, which does not fit into %s without loss: %s", f.path, f.node, goType(f.Field), adviceFor(f.node))
 }
 
 // goType is cast.GoType for a field, which may be an Optional.
@@ -329,20 +329,16 @@ func goType(f arrow.Field) string {
 	return name
 }
 
-func (t *table) advice(n *parquet.Node) string {
-	if n.Repetition == parquet.Repeated {
+func adviceFor(n *parquet.Node) string {
+	switch kind := n.Logical.Kind; {
+	case n.Repetition == parquet.Repeated, n.IsGroup() && kind == parquet.List:
 		return "make the field a slice"
+	case !n.IsGroup():
+		return storedType(n).Advice()
+	case kind == parquet.Map:
+		return "make the field a map, or a slice of engine.KV"
+	case kind == parquet.Variant:
+		return "make the field an any, or a string for its JSON"
 	}
-	if n.IsGroup() {
-		switch n.Logical.Kind {
-		case parquet.Map:
-			return "make the field a map, or a slice of engine.KV"
-		case parquet.List:
-			return "make the field a slice"
-		case parquet.Variant:
-			return "make the field an any, or a string for its JSON"
-		}
-		return "make the field a struct"
-	}
-	return storedType(n).Advice()
+	return "make the field a struct"
 }

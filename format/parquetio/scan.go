@@ -28,7 +28,6 @@ type scan struct {
 
 	next    int              // the first row group that is not planned
 	first   int64            // its first row in the file
-	planned int              // row groups that are planned, and have not ended
 	indexed int              // the first row group whose indexes are not prefetched
 	indexes input.Prefetcher // of the row groups from next to indexed
 }
