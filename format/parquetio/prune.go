@@ -101,7 +101,8 @@ func (m *member) prunePages(f *file, chunk *parquet.Chunk, n int64) (match spans
 	if pages == nil {
 		return everything, err
 	}
-	stats, err := readIndex(f, chunk.ColumnIndex, func(data []byte) ([]parquet.Statistics, error) { return parquet.ReadColumnIndex(data, len(pages)) })
+	decode := func(data []byte) []parquet.Statistics { return parquet.ReadColumnIndex(data, len(pages)) }
+	stats, err := readIndex(f, chunk.ColumnIndex, decode)
 	if stats == nil {
 		return everything, err
 	}
@@ -132,7 +133,7 @@ const indexRatio = 8
 
 // readIndex reads a page index or a Bloom filter. The data can be read without them, so it returns nil for one that is damaged, or too large
 // for the task's memory.
-func readIndex[E any](f *file, s parquet.Span, decode func(data []byte) ([]E, error)) ([]E, error) {
+func readIndex[E any](f *file, s parquet.Span, decode func(data []byte) []E) ([]E, error) {
 	size := int(s.Bytes * indexRatio)
 	if size == 0 || size > f.memory.share() {
 		return nil, nil
@@ -147,13 +148,12 @@ func readIndex[E any](f *file, s parquet.Span, decode func(data []byte) ([]E, er
 	if err != nil {
 		return nil, err
 	}
-	index, _ := decode(data) //nolint:errcheck // the index is nil then
-	return index, nil
+	return decode(data), nil
 }
 
 // pagePlaces returns the places of a chunk's pages; nil if it has no usable index.
 func (f *file) pagePlaces(c *parquet.Chunk, rows int64) ([]parquet.PagePlace, error) {
-	return readIndex(f, c.OffsetIndex, func(data []byte) ([]parquet.PagePlace, error) { return parquet.ReadOffsetIndex(data, c, rows) })
+	return readIndex(f, c.OffsetIndex, func(data []byte) []parquet.PagePlace { return parquet.ReadOffsetIndex(data, c, rows) })
 }
 
 // bloom returns the Bloom filter of a chunk; nil if it is of an unknown kind, or too large to be worth it.
@@ -163,10 +163,10 @@ func (f *file) bloom(c *parquet.Chunk) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	head, n, _ := parquet.ReadBloomHeader(data) //nolint:errcheck // the filter is empty then
+	head, n := parquet.ReadBloomHeader(data)
 	span := parquet.Span{Start: c.Bloom.Start + int64(head), Bytes: int64(n)}
 	if span.Bytes > min(f.in.Size-span.Start, c.Bytes) {
 		return nil, nil
 	}
-	return readIndex(f, span, func(data []byte) ([]byte, error) { return data, nil })
+	return readIndex(f, span, func(data []byte) []byte { return data })
 }

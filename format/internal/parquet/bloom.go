@@ -2,7 +2,6 @@ package parquet
 
 import (
 	"encoding/binary"
-	"errors"
 
 	"github.com/cespare/xxhash/v2"
 )
@@ -14,7 +13,8 @@ const BloomHeadBytes = 64
 const bloomBlock = 32
 
 // ReadBloomHeader decodes the header that data begins with. It returns the lengths of the header and of the filter after it.
-func ReadBloomHeader(data []byte) (head, filter int, err error) {
+// They are zero if it is damaged or of an unknown kind.
+func ReadBloomHeader(data []byte) (head, filter int) {
 	d := &decoder{data: data, typ: thriftStruct}
 	known := 0
 	d.structure(func(id int) {
@@ -30,9 +30,9 @@ func ReadBloomHeader(data []byte) (head, filter int, err error) {
 		}
 	})
 	if d.err != nil || known != 3 || filter < bloomBlock || filter%bloomBlock != 0 {
-		return 0, 0, errors.New("the header of a Bloom filter is damaged or of an unknown kind")
+		return 0, 0
 	}
-	return d.at, filter, nil
+	return d.at, filter
 }
 
 // InBloom reports whether a filter may have a value, given in the encoding PLAIN but without the length of a string.

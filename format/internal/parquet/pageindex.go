@@ -1,15 +1,13 @@
 package parquet
 
-import (
-	"errors"
-	"fmt"
-)
+import "errors"
 
 // PagePlace is where a page of a column is, and its first row in the row group.
 type PagePlace struct{ Start, Bytes, Row int64 }
 
 // ReadOffsetIndex decodes the places of a column's data pages. They are in the order of their rows, within the chunk.
-func ReadOffsetIndex(data []byte, c *Chunk, rows int64) ([]PagePlace, error) {
+// It returns nil if the index is damaged.
+func ReadOffsetIndex(data []byte, c *Chunk, rows int64) []PagePlace {
 	d := &decoder{data: data, typ: thriftStruct}
 	var places []PagePlace
 	d.structure(func(id int) {
@@ -33,17 +31,14 @@ func ReadOffsetIndex(data []byte, c *Chunk, rows int64) ([]PagePlace, error) {
 			places = append(places, p)
 		})
 	})
-	if d.err == nil && (len(places) == 0 || places[0].Row != 0) {
-		d.err = errors.New("it lacks the first page")
+	if d.err != nil || len(places) == 0 || places[0].Row != 0 {
+		return nil
 	}
-	if d.err != nil {
-		return nil, fmt.Errorf("an index of pages is damaged: %w", d.err)
-	}
-	return places, nil
+	return places
 }
 
-// ReadColumnIndex decodes the statistics of a column's data pages.
-func ReadColumnIndex(data []byte, pages int) ([]Statistics, error) {
+// ReadColumnIndex decodes the statistics of a column's data pages. It returns nil if they are damaged or incomplete.
+func ReadColumnIndex(data []byte, pages int) []Statistics {
 	d := &decoder{data: data, typ: thriftStruct}
 	stats := make([]Statistics, pages)
 	for i := range stats {
@@ -76,11 +71,8 @@ func ReadColumnIndex(data []byte, pages int) ([]Statistics, error) {
 			lists++
 		}
 	})
-	if d.err == nil && lists != 3 {
-		d.err = errors.New("it does not have all pages")
+	if d.err != nil || lists != 3 {
+		return nil
 	}
-	if d.err != nil {
-		return nil, fmt.Errorf("the statistics of pages are damaged: %w", d.err)
-	}
-	return stats, nil
+	return stats
 }
