@@ -37,9 +37,6 @@ func (a *allocator) keep() int {
 	return n
 }
 
-// drop releases n bytes that keep retained.
-func (a *allocator) drop(n int) { a.kept -= n }
-
 func (a *allocator) take(n int) {
 	if n < 0 {
 		panic(fmt.Sprintf("a buffer of %d bytes", n))

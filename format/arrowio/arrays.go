@@ -18,9 +18,24 @@ import (
 type loader struct {
 	*storedFile
 	mem          allocator
-	swapped      bool // see schema
 	unpack       decompressor
 	dictionaries map[int64]*dictionary
+
+	columns *schema           // nil until the file has begun
+	places  []int             // of the records' fields among these: see arrowconv.Match
+	needed  map[int64]*column // the values of their dictionaries
+}
+
+// choose finds the columns of the records. names are those of all columns.
+func (l *loader) choose(names []string, records *arrow.Schema) (err error) {
+	l.places, err = arrowconv.Match(names, records)
+	l.needed = map[int64]*column{}
+	for _, i := range l.places {
+		if i >= 0 {
+			dictionariesOf(l.columns.columns[i], l.needed)
+		}
+	}
+	return err
 }
 
 // arrays returns some columns of a batch. The columns are all that the batch has, and an index of -1 gives nil.
@@ -65,7 +80,7 @@ func partsOf(m *message, batch flatbuffers.Table, columns []*column, places []in
 
 // data returns a part of a batch as the library wants it. The library checks that the buffers are long enough.
 func (l *loader) data(b *body, p *part) arrow.ArrayData {
-	if p.views && b.swapped {
+	if p.views && l.columns.swapped {
 		panic(&arrowconv.Error{Column: p.Name, Why: "it has string views in the byte order of another kind of machine: write the file with plain strings"})
 	}
 	buffers := make([]*memory.Buffer, len(p.buffers))

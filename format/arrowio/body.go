@@ -64,7 +64,7 @@ func (b *body) buffer(e extent, width int) []byte {
 	if uintptr(unsafe.Pointer(unsafe.SliceData(data)))%8 != 0 {
 		data = append(b.mem.Allocate(len(data))[:0], data...) // some programs do not align buffers
 	}
-	if b.swapped {
+	if b.columns.swapped {
 		for rest := data; width > 1 && len(rest) >= width; rest = rest[width:] {
 			slices.Reverse(rest[:width])
 		}

@@ -19,10 +19,10 @@ type dictionary struct {
 // errReplaced applies only to files: in a stream, the batches that follow use the new dictionary.
 var errReplaced = errors.New("it has two dictionaries for one column, which only a stream may have")
 
-// addDictionary reads a message with a dictionary, or with an addition to one, unless no column in wanted needs it.
-func (l *loader) addDictionary(m *message, wanted map[int64]*column, isFile bool) error {
+// addDictionary reads a message with a dictionary, or with an addition to one, unless no column of the records needs it.
+func (l *loader) addDictionary(m *message, isFile bool) error {
 	id := m.Header.GetInt64Slot(slotDictionaryID, 0)
-	c, ok := wanted[id]
+	c, ok := l.needed[id]
 	if !ok {
 		return nil
 	}
@@ -39,7 +39,7 @@ func (l *loader) addDictionary(m *message, wanted map[int64]*column, isFile bool
 	case isFile && !array.Equal(d.joined(&l.mem), values[0]):
 		return errReplaced
 	default:
-		l.mem.drop(d.bytes)
+		l.mem.kept -= d.bytes
 		*d = dictionary{}
 	}
 	d.chunks = append(d.chunks, values[0])

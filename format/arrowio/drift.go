@@ -16,7 +16,7 @@ import (
 // noteUnread notes the columns of the file that no field takes.
 func (f *file) noteUnread() {
 	fields := driftColumns(arrowconv.ExportSchema(f.schema).Fields())
-	readnotes.NoteUnread(f.ctx, f.in.Path, drift.Unread(driftColumns(f.columns.fields()), fields))
+	readnotes.NoteUnread(f.ctx, f.in.Path, drift.Unread(driftColumns(fieldsOf(f.columns.columns)), fields))
 }
 
 // borrowedFile is a storage.File that its owner closes.
@@ -30,7 +30,7 @@ func (w *writer) CompareColumns(_ string, part *io.SectionReader) (changes colum
 	err = catchPanic(func() error {
 		footer, err := stored.readFooter()
 		if err == nil {
-			changes = drift.Compare(driftColumns(footer.schema.fields()), driftColumns(w.schema.Fields()))
+			changes = drift.Compare(driftColumns(fieldsOf(footer.schema.columns)), driftColumns(w.schema.Fields()))
 		}
 		return err
 	})

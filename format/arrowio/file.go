@@ -28,13 +28,10 @@ type file struct {
 
 	loader
 	begun      bool
-	footer     *footer // nil: the file is a stream
-	columns    *schema
-	stored     *arrow.Schema     // of the records, without the columns from directory names
-	dirColumns *dirs.Columns     // nil if there are none
-	places     []int             // of the columns in the file, by field of stored: see arrowconv.Match
-	needed     map[int64]*column // the values of their dictionaries
-	mismatch   error             // why the columns do not fit the records, which matters only if the file has rows
+	footer     *footer       // nil: the file is a stream
+	stored     *arrow.Schema // of the records, without the columns from directory names
+	dirColumns *dirs.Columns // nil if there are none
+	mismatch   error         // why the columns do not fit the records, which matters only if the file has rows
 
 	index int   // of the next batch
 	at    int64 // where a stream's next message is
@@ -121,7 +118,6 @@ func (f *file) begin() error {
 		}
 		return notArrow(whatIs(head))
 	}
-	f.swapped = f.columns.swapped
 	f.mismatch = f.match()
 	f.mem.keep()
 	if f.footer == nil {
@@ -130,7 +126,7 @@ func (f *file) begin() error {
 	for _, b := range f.footer.dictionaries {
 		m, err := f.expect(b.at, arrowmeta.OfDictionary)
 		if err == nil {
-			err = f.addDictionary(m, f.needed, true)
+			err = f.addDictionary(m, true)
 		}
 		if err != nil {
 			return err
@@ -162,16 +158,7 @@ func (f *file) match() (err error) {
 	if f.stored = f.schema; f.dirColumns != nil {
 		f.stored = f.dirColumns.Files
 	}
-	if f.places, err = arrowconv.Match(f.columns.names, f.stored); err != nil {
-		return err
-	}
-	f.needed = map[int64]*column{}
-	for _, i := range f.places {
-		if i >= 0 {
-			dictionariesOf(f.columns.columns[i], f.needed)
-		}
-	}
-	return nil
+	return f.choose(f.columns.names, f.stored)
 }
 
 // batch returns the next batch that has rows for the task, or io.EOF.
@@ -236,7 +223,7 @@ func (f *file) findInStream() (*message, chosen, error) {
 		case m.Kind != arrowmeta.OfDictionary:
 			return nil, chosen{}, fmt.Errorf("it has a message of the kind %d", m.Kind)
 		}
-		if err := f.addDictionary(m, f.needed, false); err != nil {
+		if err := f.addDictionary(m, false); err != nil {
 			return nil, chosen{}, err
 		}
 		f.at = m.end

@@ -32,19 +32,16 @@ type protocol struct {
 	encoder  *ipc.Writer
 
 	loader
-	answer  *exec.Type
-	output  forward
-	log     func([]byte)
-	columns *schema           // nil until the stream has begun
-	places  []int             // of the answer's fields among these
-	needed  map[int64]*column // the values of their dictionaries
+	answer *exec.Type
+	output forward
+	log    func([]byte)
 }
 
 func newProtocol(request, answer *exec.Type, output *bufio.Reader, log func([]byte)) pool.Protocol {
 	p := &protocol{exported: arrowconv.ExportSchema(request.Schema()), answer: answer, output: forward{Reader: output}, log: log}
 	p.encoder = ipc.NewWriter(&p.encoded, ipc.WithSchema(p.exported))
 	p.storedFile = &storedFile{File: &p.output, size: p.output.Size(), alloc: &p.mem}
-	p.mem.hold, p.dictionaries, p.needed = input.NewHold(new(answerMemory)), map[int64]*dictionary{}, map[int64]*column{}
+	p.mem.hold, p.dictionaries = input.NewHold(new(answerMemory)), map[int64]*dictionary{}
 	return p
 }
 
@@ -70,7 +67,7 @@ func (p *protocol) Decode(rows int) (rec arrow.Record, badRows []arrowconv.BadRo
 			case m.Kind == arrowmeta.OfSchema && p.columns == nil:
 				err = p.match(m)
 			case m.Kind == arrowmeta.OfDictionary && p.columns != nil:
-				err = p.addDictionary(m, p.needed, false)
+				err = p.addDictionary(m, false)
 			case m.Kind == arrowmeta.OfBatch && p.columns != nil:
 				rec, badRows, err = p.records(m, rows)
 			default:
@@ -114,9 +111,8 @@ func (p *protocol) next() (*message, error) {
 }
 
 // match finds the answer's fields in a schema. Unlike a file, it may lack none: a misspelled name would leave a slice empty.
-func (p *protocol) match(m *message) (err error) {
+func (p *protocol) match(m *message) error {
 	p.columns = (&schemaReader{version: m.Version}).read(m.Header)
-	p.swapped = p.columns.swapped
 	names, fields := p.columns.names, p.answer.Schema().Fields()
 	if len(names) == 1 && p.answer.Codec().Scalar() {
 		names = []string{fields[0].Name}
@@ -126,11 +122,7 @@ func (p *protocol) match(m *message) (err error) {
 			return fmt.Errorf("it must have one column %s, but has these: %.200s", f.Name, strings.Join(names, ", "))
 		}
 	}
-	p.places, err = arrowconv.Match(names, p.answer.Schema())
-	for _, i := range p.places {
-		dictionariesOf(p.columns.columns[i], p.needed)
-	}
-	return err
+	return p.choose(names, p.answer.Schema())
 }
 
 func (p *protocol) records(m *message, rows int) (arrow.Record, []arrowconv.BadRow, error) {

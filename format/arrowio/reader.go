@@ -111,10 +111,7 @@ func (r *reader) readAhead() { r.await, r.join = r.start(r.file.next) }
 
 // noteNames notes the columns of a file that has been read.
 func (r *reader) noteNames(f *file) {
-	if f.columns == nil {
-		return
-	}
-	r.names.Add(arrow.StructOf(f.columns.fields()...))
+	r.names.Add(arrow.StructOf(fieldsOf(f.columns.columns)...))
 	for i, field := range f.schema.Fields() {
 		if dirs.Has(f.in.Path, field.Name) {
 			r.names.Supply(i)

@@ -109,8 +109,8 @@ func integerOf(t flatbuffers.Table) (arrow.DataType, int) {
 // wideIntegers are an extension of the format by Polars.
 var wideIntegers = [2]arrow.DataType{arrowconv.NewUnsupported("UInt128"), arrowconv.NewUnsupported("Int128")}
 
-func (s *schema) fields() (fields []arrow.Field) {
-	for _, c := range s.columns {
+func fieldsOf(columns []*column) (fields []arrow.Field) {
+	for _, c := range columns {
 		fields = append(fields, c.Field)
 	}
 	return fields

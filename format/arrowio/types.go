@@ -70,10 +70,7 @@ func (r *schemaReader) setType(c *column, kind byte, t flatbuffers.Table) {
 
 // setNested sets the type of a column with inner ones.
 func (r *schemaReader) setNested(c *column, kind byte, t flatbuffers.Table) {
-	fields := make([]arrow.Field, len(c.inner))
-	for i, inner := range c.inner {
-		fields[i] = inner.Field
-	}
+	fields := fieldsOf(c.inner)
 	switch kind {
 	case 12:
 		c.Type, c.widths = arrow.ListOfField(fields[0]), []int{1, 4}
