@@ -19,14 +19,9 @@ func (f *file) noteUnread() {
 	readnotes.NoteUnread(f.ctx, f.in.Path, drift.Unread(driftColumns(fieldsOf(f.columns.columns)), fields))
 }
 
-// borrowedFile is a storage.File that its owner closes.
-type borrowedFile struct{ *io.SectionReader }
-
-func (borrowedFile) Close() error { return nil }
-
 // CompareColumns says how the writer's columns differ from those of an earlier part.
 func (w *writer) CompareColumns(_ string, part *io.SectionReader) (changes columns.Changes, err error) {
-	stored := &storedFile{File: borrowedFile{part}, size: part.Size(), alloc: memory.DefaultAllocator}
+	stored := &storedFile{ReaderAt: part, size: part.Size(), alloc: memory.DefaultAllocator}
 	err = catchPanic(func() error {
 		footer, err := stored.readFooter()
 		if err == nil {

@@ -27,6 +27,7 @@ type file struct {
 	sample *sampler
 
 	loader
+	opened     storage.File // nil before the first read
 	begun      bool
 	footer     *footer       // nil: the file is a stream
 	stored     *arrow.Schema // of the records, without the columns from directory names
@@ -61,11 +62,10 @@ func (e notArrow) Error() string { return string(e) }
 // next returns the next batch of the range.
 func (f *file) next() (found result, err error) {
 	if f.storedFile == nil {
-		opened, err := storage.OpenRange(f.ctx, f.in)
-		if err != nil {
+		if f.opened, err = storage.OpenRange(f.ctx, f.in); err != nil {
 			return result{}, err
 		}
-		f.storedFile = &storedFile{File: opened, size: f.in.Size, alloc: &f.mem}
+		f.storedFile = &storedFile{ReaderAt: f.opened, size: f.in.Size, alloc: &f.mem}
 	}
 	f.mem.begin()
 	before := f.read
@@ -279,5 +279,5 @@ func (f *file) close() error {
 	if f.storedFile == nil {
 		return nil
 	}
-	return f.Close()
+	return f.opened.Close()
 }

@@ -40,7 +40,7 @@ type protocol struct {
 func newProtocol(request, answer *exec.Type, output *bufio.Reader, log func([]byte)) pool.Protocol {
 	p := &protocol{exported: arrowconv.ExportSchema(request.Schema()), answer: answer, output: forward{Reader: output}, log: log}
 	p.encoder = ipc.NewWriter(&p.encoded, ipc.WithSchema(p.exported))
-	p.storedFile = &storedFile{File: &p.output, size: p.output.Size(), alloc: &p.mem}
+	p.storedFile = &storedFile{ReaderAt: &p.output, size: math.MaxInt64, alloc: &p.mem}
 	p.mem.hold, p.dictionaries = input.NewHold(new(answerMemory)), map[int64]*dictionary{}
 	return p
 }
@@ -176,9 +176,6 @@ func (f *forward) skipTo(at int64) error {
 	f.at += int64(n)
 	return err
 }
-
-func (*forward) Size() int64  { return math.MaxInt64 }
-func (*forward) Close() error { return nil }
 
 // answerMemory grants maxAnswerBytes. The pool charges an answer to its task once it is decoded.
 type answerMemory struct{ held int64 }

@@ -22,7 +22,7 @@ type lookahead struct {
 
 // prefetch releases the batches that were read, and requests the next ones.
 func (f *file) prefetch() {
-	remote, ok := f.File.(input.Remote)
+	remote, ok := f.opened.(input.Remote)
 	if !ok || f.mismatch != nil {
 		return
 	}
@@ -75,7 +75,7 @@ func (f *file) planBatches(remote input.Remote, whole bool, window int64) {
 		}
 	}
 	a.Start(window)
-	stored := &storedFile{File: remote, size: f.size, alloc: memory.DefaultAllocator}
+	stored := &storedFile{ReaderAt: remote, size: f.size, alloc: memory.DefaultAllocator}
 	catchPanic(func() error { //nolint:errcheck // reading the batch finds what is wrong with it
 		for _, i := range described {
 			m, err := stored.expect(f.footer.batches[i].at, arrowmeta.OfBatch)

@@ -455,7 +455,7 @@ func TestLostBatch(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f, err := (&storedFile{File: opened, size: in.Size, alloc: memory.DefaultAllocator}).readFooter()
+	f, err := (&storedFile{ReaderAt: opened, size: in.Size, alloc: memory.DefaultAllocator}).readFooter()
 	if err != nil || len(f.batches) != 2 {
 		t.Fatal(f, err)
 	}

@@ -17,7 +17,7 @@ import (
 
 // storedFile is an open file. Lengths that the file names are compared with its size before anything of that length is allocated.
 type storedFile struct {
-	storage.File
+	io.ReaderAt
 	size  int64 // when it was listed
 	alloc memory.Allocator
 	read  int64 // bytes so far
@@ -163,7 +163,7 @@ func rowsBefore(ctx context.Context, in plan.FileRange, index int) (rows int64, 
 	}
 	defer func() { err = errors.Join(err, opened.Close()) }()
 	return rows, catchPanic(func() error {
-		s := &storedFile{File: opened, size: in.Size, alloc: memory.DefaultAllocator}
+		s := &storedFile{ReaderAt: opened, size: in.Size, alloc: memory.DefaultAllocator}
 		f, err := s.readFooter()
 		if err != nil {
 			return err
