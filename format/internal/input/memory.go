@@ -45,10 +45,13 @@ func (h *Hold) Grow(size int) (missing int64) {
 // Need is Grow for the reads of an Ahead. These return its error, and are repeated once the memory has been taken.
 func (h *Hold) Need(size int, purpose string) error {
 	if missing := h.Grow(size); missing > 0 {
-		return &shortage{h, missing, purpose}
+		return h.Shortage(missing, purpose)
 	}
 	return nil
 }
+
+// Shortage returns the error of Need, for a read that has called Grow itself.
+func (h *Hold) Shortage(missing int64, purpose string) error { return &shortage{h, missing, purpose} }
 
 // shortage is the error of Need. It has the arguments of Await.
 type shortage struct {
