@@ -51,7 +51,6 @@ type result struct {
 	index   int    // of the batch in the file
 	first   int64  // the number of its first row in the file, or unknownRows
 	bytes   int64  // that were read
-	missing int64  // so many bytes of memory have to be taken before the same batch can be read
 }
 
 // notArrow says what a file is that is no Arrow file, or none that Fletch can read.
@@ -81,7 +80,7 @@ func (f *file) next() (found result, err error) {
 	})
 	switch {
 	case f.mem.missing > 0:
-		return result{missing: f.mem.missing}, nil
+		return result{}, f.mem.hold.Shortage(f.mem.missing, f.in.Path+": to read a record batch")
 	case f.err != nil:
 		return result{}, fmt.Errorf("%s: %w", f.in.Path, f.err)
 	case err != nil && err != io.EOF: //nolint:errorlint // a wrapped io.EOF is damage

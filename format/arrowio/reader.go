@@ -33,9 +33,9 @@ type reader struct {
 	sample *sampler
 	names  *missingfield.Fields // the columns that the files have, to warn of fields that none has
 
-	files       []plan.FileRange // not yet begun
-	file        *file            // with a read in progress; nil before the first file and after the last
-	await, join func() (result, error)
+	files []plan.FileRange // not yet begun
+	file  *file            // with a read in progress; nil before the first file and after the last
+	ahead input.Ahead[result]
 
 	last  result         // returned by Next
 	kept  []uint32       // which rows of the batch it has; nil: all
@@ -75,18 +75,11 @@ func (r *reader) next() error {
 			r.file = &file{ctx: r.ctx, in: r.files[0], schema: r.schema, sample: r.sample}
 			r.file.mem.hold = input.NewHold(r.memory)
 			r.files = r.files[1:]
-			r.readAhead()
+			r.ahead.Begin(r.start, r.file.next)
 		}
-		found, err := r.await()
+		found, err := r.ahead.Await()
 		if err != nil {
 			return err
-		}
-		if found.missing > 0 {
-			if err := r.file.mem.hold.Await(found.missing, r.file.in.Path+": to read a record batch"); err != nil {
-				return err
-			}
-			r.readAhead()
-			continue
 		}
 		r.bytes += found.bytes
 		if found.rec == nil {
@@ -102,12 +95,10 @@ func (r *reader) next() error {
 			r.file.noteUnread()
 		}
 		r.last, r.in = found, r.file.in
-		r.readAhead()
+		r.ahead.Begin(r.start, r.file.next)
 		return nil
 	}
 }
-
-func (r *reader) readAhead() { r.await, r.join = r.start(r.file.next) }
 
 // noteNames notes the columns of a file that has been read.
 func (r *reader) noteNames(f *file) {
@@ -187,7 +178,7 @@ func (r *reader) Close() error {
 	if r.file == nil {
 		return nil
 	}
-	r.join() //nolint:errcheck // after Close, neither the result nor its error matters
+	r.ahead.Discard()
 	f := r.file
 	r.file, r.files = nil, nil
 	return f.close()
