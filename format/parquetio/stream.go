@@ -40,11 +40,7 @@ const maxUnderstatedBytes = 100
 // resume takes the memory for two reads, or for the rest of the chunk.
 func (s *stream) resume() error {
 	size := int(max(min(2*int64(s.readBytes), s.end-s.pos), 1))
-	if err := s.file.memory.take(size, "to read pages"); err != nil {
-		return err
-	}
-	s.held = size
-	return nil
+	return s.file.memory.takeFor(&s.held, size, "to read pages")
 }
 
 // suspend gives up what was read ahead.
