@@ -19,7 +19,7 @@ type dictionary struct {
 // errReplaced applies only to files: in a stream, the batches that follow use the new dictionary.
 var errReplaced = errors.New("it has two dictionaries for one column, which only a stream may have")
 
-// addDictionary reads a message with a dictionary, or with an addition to one, unless no column of the records needs it.
+// addDictionary reads a message with a dictionary, or with an addition to one, unless the records do not need it.
 func (l *loader) addDictionary(m *message, isFile bool) error {
 	id := m.Header.GetInt64Slot(slotDictionaryID, 0)
 	c, ok := l.needed[id]

@@ -28,8 +28,9 @@ func (*options) Describe(r *probe.Request, batches int) (d probe.Description, er
 	if err != nil {
 		return d, err
 	}
-	f := &file{ctx: r.Context, in: r.File, opened: opened, schema: arrow.NewSchema(nil, nil), sample: newSampler(plan.Split{})}
-	f.storedFile, f.mem.hold = &storedFile{ReaderAt: opened, size: r.File.Size, alloc: &f.mem}, input.NewHold(r)
+	f := &file{ctx: r.Context, in: r.File, schema: arrow.NewSchema(nil, nil), sample: newSampler(plan.Split{})}
+	f.opened, f.storedFile = opened, &storedFile{ReaderAt: opened, size: r.File.Size, alloc: &f.mem}
+	f.mem.hold = input.NewHold(r)
 	defer func() { err = errors.Join(err, f.close()) }()
 	err = catchPanic(func() error {
 		if err := f.begin(); err != nil {

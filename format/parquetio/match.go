@@ -314,7 +314,8 @@ func (t *table) entries(out *field, repeated *parquet.Node) (*field, error) {
 
 // mismatch says which types do not fit, and what does.
 func mismatch(f *field) error {
-	return fmt.Errorf("column %q is %v, which does not fit into %s without loss: %s", f.path, f.node, goType(f.Field), adviceFor(f.node))
+	return fmt.Errorf("column %q is %v, which does not fit into %s without loss: %s",
+		f.path, f.node, goType(f.Field), adviceFor(f.node))
 }
 
 // goType is cast.GoType for a field, which may be an Optional.

@@ -153,7 +153,8 @@ func readIndex[E any](f *file, s parquet.Span, decode func(data []byte) []E) ([]
 
 // pagePlaces returns the places of a chunk's pages; nil if it has no usable index.
 func (f *file) pagePlaces(c *parquet.Chunk, rows int64) ([]parquet.PagePlace, error) {
-	return readIndex(f, c.OffsetIndex, func(data []byte) []parquet.PagePlace { return parquet.ReadOffsetIndex(data, c, rows) })
+	decode := func(data []byte) []parquet.PagePlace { return parquet.ReadOffsetIndex(data, c, rows) }
+	return readIndex(f, c.OffsetIndex, decode)
 }
 
 // bloom returns the Bloom filter of a chunk; nil if it is of an unknown kind, or too large to be worth it.
