@@ -24,16 +24,11 @@ import (
 
 // masterSettings are the settings of a master.
 type masterSettings struct {
-	id, listen, advertise, dir, cluster string
-	secret, metrics, traces, workerPods string
-	peers                               []config.Pair
-	join, hide                          []string
-	insecure                            bool
-	election, lost                      time.Duration
-	kinds                               workerKinds
-	historySize                         int64
-	historyAge                          time.Duration
-	log                                 logSettings
+	master.Config
+	secret string
+	peers  []config.Pair
+	join   []string
+	log    logSettings
 }
 
 // The default address and cluster name.
@@ -44,24 +39,24 @@ const (
 
 func (s *masterSettings) section() config.Section {
 	return config.Section{Name: "master", Settings: append([]config.Setting{
-		{Name: "id", Usage: "name this master `NAME` (default: the host's name)", Value: config.Text(&s.id)},
-		{Name: "listen", Usage: "serve on `HOST:PORT` (default: " + defaultMasterAddress + ")", Value: config.Address(&s.listen)},
-		{Name: "advertise", Usage: "tell other processes to connect to `HOST:PORT` (default: the address of --listen)", Value: config.Address(&s.advertise)},
-		{Name: "dir", Usage: "store the data in `DIR` (default: fletch/master in $XDG_STATE_HOME)", Value: config.Text(&s.dir)},
-		{Name: "cluster", Usage: "belong to the cluster `NAME`, and refuse other clusters (default: " + defaultCluster + ")", Value: config.Text(&s.cluster)},
+		{Name: "id", Usage: "name this master `NAME` (default: the host's name)", Value: config.Text(&s.ID)},
+		{Name: "listen", Usage: "serve on `HOST:PORT` (default: " + defaultMasterAddress + ")", Value: config.Address(&s.Listen)},
+		{Name: "advertise", Usage: "tell other processes to connect to `HOST:PORT` (default: the address of --listen)", Value: config.Address(&s.Address)},
+		{Name: "dir", Usage: "store the data in `DIR` (default: fletch/master in $XDG_STATE_HOME)", Value: config.Text(&s.Dir)},
+		{Name: "cluster", Usage: "belong to the cluster `NAME`, and refuse other clusters (default: " + defaultCluster + ")", Value: config.Text(&s.Cluster)},
 		{Name: "peers", Usage: "create the cluster with the masters `NAME=HOST:PORT,...`, including this one", Value: config.Pairs(&s.peers)},
 		{Name: "join", Usage: "join the cluster with masters at `ADDRESSES`, and ignore the peers", Value: config.Addresses(&s.join)},
 		secretSetting(&s.secret),
-		{Name: "metrics-listen", Usage: "also serve /livez, /readyz and /metrics on `HOST:PORT`, without authentication", Value: config.Address(&s.metrics)},
-		{Name: "traces", Usage: "send a trace of each job to the OpenTelemetry collector at `URL`, such as http://localhost:4318", Value: config.Text(&s.traces)},
-		{Name: "worker-pods", Usage: "on Kubernetes, set the deletion cost of the workers' pods, whose names begin with `PREFIX`", Value: config.Text(&s.workerPods)},
-		{Name: "insecure", Usage: "accept unauthenticated connections: anyone who can reach the port can run code on the workers", Value: config.Switch(&s.insecure)},
-		{Name: "hide", Usage: "refuse to replace or append to an output that overlaps `PATHS`, which the workers hide from jobs", Value: config.Paths(&s.hide)},
-		{Name: "election-timeout", Usage: "replace a leader that is silent for `DURATION` (default: 500ms)", Value: config.Duration(&s.election, 50*time.Millisecond)},
-		{Name: "lost-after", Usage: "declare a worker lost after it has been unreachable for `DURATION` (default: 10s)", Value: config.Duration(&s.lost, 100*time.Millisecond)},
-		{Name: "worker-kinds", Usage: "report demand for `KINDS` of workers even while there is none: LABELS[:MEMORY][:dedicated], separated by spaces", Value: &s.kinds},
-		{Name: "history-size", Usage: "keep up to `SIZE` of journals and logs of ended jobs, for the dashboard (default: 1GiB)", Value: config.Size(&s.historySize, 1<<20, 1<<50)},
-		{Name: "history-age", Usage: "keep the journals and logs of ended jobs for `DURATION` (default: 720h)", Value: config.Duration(&s.historyAge, time.Minute)},
+		{Name: "metrics-listen", Usage: "also serve /livez, /readyz and /metrics on `HOST:PORT`, without authentication", Value: config.Address(&s.Metrics)},
+		{Name: "traces", Usage: "send a trace of each job to the OpenTelemetry collector at `URL`, such as http://localhost:4318", Value: config.Text(&s.Traces)},
+		{Name: "worker-pods", Usage: "on Kubernetes, set the deletion cost of the workers' pods, whose names begin with `PREFIX`", Value: config.Text(&s.WorkerPods)},
+		{Name: "insecure", Usage: "accept unauthenticated connections: anyone who can reach the port can run code on the workers", Value: config.Switch(&s.Insecure)},
+		{Name: "hide", Usage: "refuse to replace or append to an output that overlaps `PATHS`, which the workers hide from jobs", Value: config.Paths(&s.Hide)},
+		{Name: "election-timeout", Usage: "replace a leader that is silent for `DURATION` (default: 500ms)", Value: config.Duration(&s.ElectionTimeout, 50*time.Millisecond)},
+		{Name: "lost-after", Usage: "declare a worker lost after it has been unreachable for `DURATION` (default: 10s)", Value: config.Duration(&s.LostAfter, 100*time.Millisecond)},
+		{Name: "worker-kinds", Usage: "report demand for `KINDS` of workers even while there is none: LABELS[:MEMORY][:dedicated], separated by spaces", Value: (*workerKinds)(&s.WorkerKinds)},
+		{Name: "history-size", Usage: "keep up to `SIZE` of journals and logs of ended jobs, for the dashboard (default: 1GiB)", Value: config.Size(&s.HistoryBytes, 1<<20, 1<<50)},
+		{Name: "history-age", Usage: "keep the journals and logs of ended jobs for `DURATION` (default: 720h)", Value: config.Duration(&s.HistoryAge, time.Minute)},
 	}, s.log.settings()...)}
 }
 
@@ -82,51 +77,50 @@ func (s *masterSettings) run(c *cli.Context) (err error) {
 	if err := platform.RequireLinux("a master"); err != nil {
 		return err
 	}
-	if s.id == "" {
-		if s.id, err = os.Hostname(); err != nil {
+	if s.ID == "" {
+		if s.ID, err = os.Hostname(); err != nil {
 			return fmt.Errorf("find a name for the master: %w: name it with --id", err)
 		}
 	}
-	if s.dir == "" {
-		if s.dir, err = xdg.State("master"); err != nil {
+	if s.Dir == "" {
+		if s.Dir, err = xdg.State("master"); err != nil {
 			return err
 		}
 	}
-	log := s.log.logger(c.App.ErrWriter)
-	creds, err := daemonCredentials(log, trust.Master, s.id, s.secret, cmp.Or(s.listen, defaultMasterAddress), s.insecure)
+	s.Listen = cmp.Or(s.Listen, defaultMasterAddress)
+	s.Cluster = cmp.Or(s.Cluster, defaultCluster)
+	s.Version = thisVersion().String()
+	s.Log = s.log.logger(c.App.ErrWriter)
+	s.Credentials, err = daemonCredentials(s.Log, trust.Master, s.ID, s.secret, s.Listen, s.Insecure)
 	if err != nil {
 		return err
 	}
-	config := master.Config{
-		Credentials: creds, Hide: append(s.hide, secretPaths(s.secret)...), Metrics: s.metrics, Traces: s.traces, WorkerPods: s.workerPods, HistoryBytes: s.historySize, HistoryAge: s.historyAge,
-		ID: s.id, Dir: s.dir, Listen: cmp.Or(s.listen, defaultMasterAddress), Address: s.advertise, Cluster: cmp.Or(s.cluster, defaultCluster),
-		Insecure: s.insecure, ElectionTimeout: s.election, LostAfter: s.lost, WorkerKinds: s.kinds, Version: thisVersion().String(), Log: log,
-	}
+	s.Hide = append(s.Hide, secretPaths(s.secret)...)
 	if len(s.join) == 0 { // the configuration file may be a copy of another master's, with peers in it
 		for _, p := range s.peers {
-			config.Peers = append(config.Peers, replica.Server{ID: p.Name, Address: p.Address, Voter: true})
+			s.Peers = append(s.Peers, replica.Server{ID: p.Name, Address: p.Address, Voter: true})
 		}
 	}
-	if s.workerPods != "" {
-		if config.Kubernetes, err = kube.New(kube.Config{}); err != nil {
+	if s.WorkerPods != "" {
+		if s.Kubernetes, err = kube.New(kube.Config{}); err != nil {
 			return fmt.Errorf("--worker-pods: %w", err)
 		}
 	}
-	m, err := master.New(config)
+	m, err := master.New(s.Config)
 	if err != nil {
 		return err
 	}
-	log.Info("serving", "master", s.id, "address", m.Address(), "dir", s.dir, "version", config.Version)
-	return serve(c, log, func(ctx context.Context) error {
+	s.Log.Info("serving", "master", s.ID, "address", m.Address(), "dir", s.Dir, "version", s.Version)
+	return serve(c, s.Log, func(ctx context.Context) error {
 		g, ctx := errgroup.WithContext(ctx)
 		g.Go(func() error { return m.Run(ctx) })
 		g.Go(func() error {
 			switch {
 			case m.Joined(ctx):
 			case len(s.join) > 0:
-				return joinCluster(ctx, client.Config{Masters: s.join, Secret: s.secret}, config.ID, m.Address())
+				return joinCluster(ctx, client.Config{Masters: s.join, Secret: s.secret}, s.ID, m.Address())
 			case errors.Is(m.Ready(), api.ErrNoMembers):
-				log.Warn("waiting to be added to a cluster", "reason", api.ErrNoMembers, "alone", "--peers "+s.id+"="+m.Address())
+				s.Log.Warn("waiting to be added to a cluster", "reason", api.ErrNoMembers, "alone", "--peers "+s.ID+"="+m.Address())
 			}
 			return nil
 		})

@@ -60,10 +60,10 @@ func TestPackagedUnits(t *testing.T) {
 		var w workerSettings
 		start(t, "master", m.section(), file)
 		start(t, "worker", w.section(), file)
-		if m.dir != "/var/lib/fletch/master" || w.dir != "/var/lib/fletch/worker" || m.log.format != "json" || w.log.format != "json" {
+		if m.Dir != "/var/lib/fletch/master" || w.Dir != "/var/lib/fletch/worker" || m.log.format != "json" || w.log.format != "json" {
 			t.Errorf("%s: %+v %+v", file, m, w)
 		}
-		if set := file == all; set != (m.election == 500*time.Millisecond) || set != (w.slots > 0) || set != (len(m.peers) == 3) {
+		if set := file == all; set != (m.ElectionTimeout == 500*time.Millisecond) || set != (w.Slots > 0) || set != (len(m.peers) == 3) {
 			t.Errorf("%s: %+v %+v", file, m, w)
 		}
 	}
@@ -85,7 +85,7 @@ func TestGuide(t *testing.T) {
 	var w workerSettings
 	start(t, "master", m.section(), file)
 	start(t, "worker", w.section(), file)
-	if len(m.peers) != 3 || len(w.masters) != 3 || m.secret == "" || w.secret == "" || w.secret == m.secret {
+	if len(m.peers) != 3 || len(w.Masters) != 3 || m.secret == "" || w.secret == "" || w.secret == m.secret {
 		t.Errorf("%+v %+v", m, w)
 	}
 }

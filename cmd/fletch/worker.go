@@ -19,43 +19,36 @@ import (
 
 // workerSettings are the settings of a worker.
 type workerSettings struct {
-	id, listen, advertise, dir, cluster string
-	secret, metrics, sandbox            string
-	masters                             []string
-	slots, parallelism                  int
-	memory, disk                        int64
-	stuck, shutdown                     time.Duration
-	insecure, unconfined                bool
-	unconfinedSecrets, ephemeral        bool
-	dedicated                           bool
-	hide, labels                        []string
-	log                                 logSettings
+	worker.Config
+	secret   string
+	shutdown time.Duration
+	log      logSettings
 }
 
 func (s *workerSettings) section() config.Section {
 	return config.Section{Name: "worker", Settings: append([]config.Setting{
-		{Name: "master", Usage: "connect to the masters at `ADDRESSES`: host:port,... (default: " + defaultMasterAddress + ")", Value: config.Addresses(&s.masters)},
-		{Name: "listen", Usage: "serve on `HOST:PORT` (default: a free port of 127.0.0.1, for a cluster on one machine)", Value: config.Address(&s.listen)},
-		{Name: "advertise", Usage: "tell other processes to connect to `HOST:PORT` (default: the address of --listen)", Value: config.Address(&s.advertise)},
-		{Name: "dir", Usage: "store the data in `DIR` (default: fletch/worker in $XDG_STATE_HOME)", Value: config.Text(&s.dir)},
-		{Name: "id", Usage: "name this worker `NAME` (default: the name stored in DIR, or a new one)", Value: config.Text(&s.id)},
-		{Name: "cluster", Usage: "belong to the cluster `NAME`, and refuse other clusters (default: the one stored in DIR, or any)", Value: config.Text(&s.cluster)},
-		{Name: "slots", Usage: "run up to `N` attempts at a time, besides those that wait for a store (default: 2 for each core)", Value: config.Count(&s.slots, 1, 1<<14)},
-		{Name: "parallelism", Usage: "let a job use `N` cores at a time (default: all)", Value: config.Count(&s.parallelism, 1, 4096)},
-		{Name: "memory", Usage: "use up to `SIZE`, such as 8GiB (default: half of the memory)", Value: config.Size(&s.memory, machine.LeastMemory, 1<<60)},
-		{Name: "disk", Usage: "store up to `SIZE` in DIR, such as 100GiB (default: all that its file system has)", Value: config.Size(&s.disk, 64<<20, 1<<60)},
-		{Name: "labels", Usage: "also run the tasks that ask for some of these `LABELS`, such as gpu,a100", Value: config.Labels(&s.labels)},
-		{Name: "dedicated", Usage: "run only tasks that ask for a label", Value: config.Switch(&s.dedicated)},
-		{Name: "stuck-after", Usage: "stop an attempt that finishes no record for `DURATION` (default: 10m)", Value: config.Duration(&s.stuck, time.Second)},
+		{Name: "master", Usage: "connect to the masters at `ADDRESSES`: host:port,... (default: " + defaultMasterAddress + ")", Value: config.Addresses(&s.Masters)},
+		{Name: "listen", Usage: "serve on `HOST:PORT` (default: a free port of 127.0.0.1, for a cluster on one machine)", Value: config.Address(&s.Listen)},
+		{Name: "advertise", Usage: "tell other processes to connect to `HOST:PORT` (default: the address of --listen)", Value: config.Address(&s.Advertise)},
+		{Name: "dir", Usage: "store the data in `DIR` (default: fletch/worker in $XDG_STATE_HOME)", Value: config.Text(&s.Dir)},
+		{Name: "id", Usage: "name this worker `NAME` (default: the name stored in DIR, or a new one)", Value: config.Text(&s.ID)},
+		{Name: "cluster", Usage: "belong to the cluster `NAME`, and refuse other clusters (default: the one stored in DIR, or any)", Value: config.Text(&s.Cluster)},
+		{Name: "slots", Usage: "run up to `N` attempts at a time, besides those that wait for a store (default: 2 for each core)", Value: config.Count(&s.Slots, 1, 1<<14)},
+		{Name: "parallelism", Usage: "let a job use `N` cores at a time (default: all)", Value: config.Count(&s.Parallelism, 1, 4096)},
+		{Name: "memory", Usage: "use up to `SIZE`, such as 8GiB (default: half of the memory)", Value: config.Size(&s.MemoryBytes, machine.LeastMemory, 1<<60)},
+		{Name: "disk", Usage: "store up to `SIZE` in DIR, such as 100GiB (default: all that its file system has)", Value: config.Size(&s.DiskBytes, 64<<20, 1<<60)},
+		{Name: "labels", Usage: "also run the tasks that ask for some of these `LABELS`, such as gpu,a100", Value: config.Labels(&s.Labels)},
+		{Name: "dedicated", Usage: "run only tasks that ask for a label", Value: config.Switch(&s.Dedicated)},
+		{Name: "stuck-after", Usage: "stop an attempt that finishes no record for `DURATION` (default: 10m)", Value: config.Duration(&s.StuckAfter, time.Second)},
 		{Name: "leave-within", Usage: "after SIGTERM, finish running attempts for up to `DURATION` (default: 30s)", Value: config.Duration(&s.shutdown, time.Second)},
-		{Name: "ephemeral", Usage: "after SIGTERM, leave for good: hand the results of finished tasks to other workers", Value: config.Switch(&s.ephemeral)},
+		{Name: "ephemeral", Usage: "after SIGTERM, leave for good: hand the results of finished tasks to other workers", Value: config.Switch(&s.Ephemeral)},
 		secretSetting(&s.secret),
-		{Name: "metrics-listen", Usage: "also serve /livez, /readyz and /metrics on `HOST:PORT`, without authentication", Value: config.Address(&s.metrics)},
-		{Name: "insecure", Usage: "accept unauthenticated connections: anyone who can reach the port can read intermediate data", Value: config.Switch(&s.insecure)},
-		{Name: "hide", Usage: "hide the files and directories `PATHS` from jobs, in addition to the secret and the data of other jobs", Value: config.Paths(&s.hide)},
-		{Name: "sandbox", Usage: "confine jobs only with this `KIND` of sandbox: namespaces or landlock (default: the first that works)", Value: config.Choice(&s.sandbox, worker.Namespaces, worker.Landlock)},
-		{Name: "unconfined", Usage: "run jobs without a sandbox, with the same access as the worker", Value: config.Switch(&s.unconfined)},
-		{Name: "unconfined-secrets", Usage: "run jobs that have secrets even without a sandbox, where other jobs can read them", Value: config.Switch(&s.unconfinedSecrets)},
+		{Name: "metrics-listen", Usage: "also serve /livez, /readyz and /metrics on `HOST:PORT`, without authentication", Value: config.Address(&s.Metrics)},
+		{Name: "insecure", Usage: "accept unauthenticated connections: anyone who can reach the port can read intermediate data", Value: config.Switch(&s.Insecure)},
+		{Name: "hide", Usage: "hide the files and directories `PATHS` from jobs, in addition to the secret and the data of other jobs", Value: config.Paths(&s.Hide)},
+		{Name: "sandbox", Usage: "confine jobs only with this `KIND` of sandbox: namespaces or landlock (default: the first that works)", Value: config.Choice(&s.Sandbox, worker.Namespaces, worker.Landlock)},
+		{Name: "unconfined", Usage: "run jobs without a sandbox, with the same access as the worker", Value: config.Switch(&s.Unconfined)},
+		{Name: "unconfined-secrets", Usage: "run jobs that have secrets even without a sandbox, where other jobs can read them", Value: config.Switch(&s.UnconfinedSecrets)},
 	}, s.log.settings()...)}
 }
 
@@ -91,12 +84,12 @@ func (s *workerSettings) readMasterSection(c *cli.Context) error {
 		{Name: "dir", Value: config.Text(&dir)}, secretSetting(&secret), {Name: "insecure", Value: config.Switch(&insecure)},
 	}})
 	if filepath.IsAbs(dir) { // the master may have another working directory
-		s.hide = append(s.hide, master.StateDirs(dir)...)
+		s.Hide = append(s.Hide, master.StateDirs(dir)...)
 	}
 	if secret != "" {
-		s.hide = append(s.hide, secretPaths(secret)...)
+		s.Hide = append(s.Hide, secretPaths(secret)...)
 	}
-	s.insecure = s.insecure || insecure && secret == "" && s.secret == "" && !reachable(s.listen)
+	s.Insecure = s.Insecure || insecure && secret == "" && s.secret == "" && !reachable(s.Listen)
 	return err
 }
 
@@ -109,31 +102,28 @@ func (s *workerSettings) run(c *cli.Context) (err error) {
 	if err := platform.RequireLinux("a worker"); err != nil {
 		return err
 	}
-	if s.dir == "" {
-		if s.dir, err = xdg.State("worker"); err != nil {
+	if s.Dir == "" {
+		if s.Dir, err = xdg.State("worker"); err != nil {
 			return err
 		}
 	}
-	if len(s.masters) == 0 {
-		s.masters = []string{defaultMasterAddress}
+	if len(s.Masters) == 0 {
+		s.Masters = []string{defaultMasterAddress}
 	}
 	if err = s.readMasterSection(c); err != nil {
 		return err
 	}
-	log := s.log.logger(c.App.ErrWriter)
-	creds, err := daemonCredentials(log, trust.Worker, s.id, s.secret, s.listen, s.insecure)
+	s.Version = thisVersion().String()
+	s.Log = s.log.logger(c.App.ErrWriter)
+	s.Credentials, err = daemonCredentials(s.Log, trust.Worker, s.ID, s.secret, s.Listen, s.Insecure)
 	if err != nil {
 		return err
 	}
-	w, err := worker.New(worker.Config{
-		Credentials: creds, Metrics: s.metrics, Unconfined: s.unconfined, Sandbox: s.sandbox, Hide: slices.Concat(s.hide, secretPaths(s.secret), siblingMasterDir(s.dir)),
-		Dir: s.dir, ID: s.id, Cluster: s.cluster, Masters: s.masters, Listen: s.listen, Advertise: s.advertise, Insecure: s.insecure, UnconfinedSecrets: s.unconfinedSecrets,
-		Version: thisVersion().String(), Slots: s.slots, Parallelism: s.parallelism, MemoryBytes: s.memory, DiskBytes: s.disk, StuckAfter: s.stuck, Ephemeral: s.ephemeral, Log: log,
-		Labels: s.labels, Dedicated: s.dedicated,
-	})
+	s.Hide = slices.Concat(s.Hide, secretPaths(s.secret), siblingMasterDir(s.Dir))
+	w, err := worker.New(s.Config)
 	if err != nil {
 		return err
 	}
-	log.Info("serving", "worker", w.ID(), "address", w.Address(), "dir", s.dir, "version", thisVersion().String())
-	return serve(c, log, w.Run, func() { w.Shutdown(cmp.Or(s.shutdown, defaultShutdownTimeout)) })
+	s.Log.Info("serving", "worker", w.ID(), "address", w.Address(), "dir", s.Dir, "version", s.Version)
+	return serve(c, s.Log, w.Run, func() { w.Shutdown(cmp.Or(s.shutdown, defaultShutdownTimeout)) })
 }

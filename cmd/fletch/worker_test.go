@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/urfave/cli/v2"
+
+	"fletch/worker"
 )
 
 // TestSiblingMasterDir finds the data of the packages' master, which jobs must not see. Other directories may be those of jobs.
@@ -44,11 +46,11 @@ func TestReadMasterSection(t *testing.T) {
 		t.Setenv("FLETCH_CONFIG", path)
 		s := workerSettings{secret: test.secret}
 		err := s.readMasterSection(cli.NewContext(nil, flag.NewFlagSet("", flag.ContinueOnError), nil))
-		if err != nil || s.insecure != test.insecure || test.hidden != "" && !slices.Contains(s.hide, test.hidden) {
-			t.Errorf("%s: insecure %v, hides %q, %v", test.file, s.insecure, s.hide, err)
+		if err != nil || s.Insecure != test.insecure || test.hidden != "" && !slices.Contains(s.Hide, test.hidden) {
+			t.Errorf("%s: insecure %v, hides %q, %v", test.file, s.Insecure, s.Hide, err)
 		}
-		s = workerSettings{listen: "0.0.0.0:7401"}
-		if err := s.readMasterSection(cli.NewContext(nil, flag.NewFlagSet("", flag.ContinueOnError), nil)); err != nil || s.insecure {
+		s = workerSettings{Config: worker.Config{Listen: "0.0.0.0:7401"}}
+		if err := s.readMasterSection(cli.NewContext(nil, flag.NewFlagSet("", flag.ContinueOnError), nil)); err != nil || s.Insecure {
 			t.Errorf("%s: a worker that other machines reach is open, %v", test.file, err)
 		}
 	}
