@@ -13,11 +13,8 @@ import (
 // submitSettings say how a job should run.
 type submitSettings struct{ client.Submission }
 
-// maxFailedValue is the config.Value of --max-failed-records.
-type maxFailedValue struct{ to *submitSettings }
-
-func (v maxFailedValue) Set(text string) (err error) {
-	v.to.MaxFailedRecords, v.to.MaxFailedShare, err = plan.ParseMaxFailed(text)
+func (s *submitSettings) setMaxFailed(text string) (err error) {
+	s.MaxFailedRecords, s.MaxFailedShare, err = plan.ParseMaxFailed(text)
 	return err
 }
 
@@ -36,7 +33,7 @@ func (s *submitSettings) section() config.Section {
 		{Name: "single-attempts", Usage: "turn off speculation: never start a second attempt of a slow task",
 			Value: config.Switch(&s.SingleAttempts)},
 		{Name: "max-failed-records", Usage: "quarantine up to `N` records or files that fail, or a share such as 0.1% (default: 0)",
-			Value: maxFailedValue{s}},
+			Value: config.Func(s.setMaxFailed)},
 		{Name: "overwrite", Usage: "replace outputs that exist, when the job has succeeded",
 			Value: config.Switch(&s.Overwrite)},
 		{Name: "lease", Usage: "let another run take over if this one has stopped for `DURATION` (default: 30s)",

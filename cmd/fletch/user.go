@@ -49,14 +49,14 @@ func userSetCommand() *cli.Command {
 	var q client.QuotaChange
 	count := func(to **int32, least, most int) config.Value {
 		var n int
-		return config.Checked(new(string), func(text string) error {
+		return config.Func(func(text string) error {
 			err := config.Count(&n, least, most).Set(text)
 			*to = new(int32(n))
 			return err
 		})
 	}
 	size := func(to **int64) config.Value {
-		return config.Checked(new(string), func(text string) error {
+		return config.Func(func(text string) error {
 			if *to = new(int64); text == "0" {
 				return nil
 			}

@@ -24,7 +24,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/internal/sys/xdg"
-
 	"fletch/internal/text/terminal"
 )
 
@@ -54,8 +53,7 @@ func (s *Setting) variable() string {
 // Flags returns the flags of the settings, for Read.
 func (s Section) Flags() []cli.Flag {
 	var flags []cli.Flag
-	for i := range s.Settings {
-		set := &s.Settings[i]
+	for _, set := range s.Settings {
 		if set.noFlag {
 			continue
 		}
@@ -117,12 +115,17 @@ func ReadFile(c *cli.Context, s Section) error {
 	return nil
 }
 
-// fileOf reads the file of a command.
+// fileOf reads the file of a command. The default file may be missing, and so may the user's directory for it.
 func fileOf(c *cli.Context) (file, error) {
 	if path := cmp.Or(c.String(FileFlag), os.Getenv("FLETCH_CONFIG")); path != "" {
-		return readFile(path, true)
+		return readFile(path)
 	}
-	return readFile(defaultFile(), false)
+	path, _ := xdg.Config("config.toml") //nolint:errcheck // the path is empty then, and no file has that name
+	f, err := readFile(path)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, nil
+	}
+	return f, err
 }
 
 // read sets a setting from the first source that has it.
@@ -147,12 +150,6 @@ func (s *Setting) read(c *cli.Context, keys map[string]entry) error {
 		return fmt.Errorf("%s%s: %w", source, text, err)
 	}
 	return nil
-}
-
-// defaultFile returns the path of the default file. It is empty if this user has no directory for configurations.
-func defaultFile() string {
-	path, _ := xdg.Config("config.toml") //nolint:errcheck // the path is empty then
-	return path
 }
 
 // check refuses unknown sections and keys.

@@ -3,7 +3,6 @@ package config
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -29,15 +28,8 @@ func (f file) add(section, key string, e entry) {
 	f[section][key] = e
 }
 
-// readFile reads a file. A file that does not exist is empty, unless must is set.
-func readFile(path string, must bool) (file, error) {
-	if path == "" {
-		return nil, nil
-	}
+func readFile(path string) (file, error) {
 	text, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) && !must {
-		return nil, nil
-	}
 	if err != nil {
 		return nil, fmt.Errorf("read the configuration: %w", err)
 	}
@@ -82,14 +74,10 @@ var errKind = errors.New("want a text, a number, true or false, or a list of tex
 // textOf returns a value as the text of a flag. A list becomes words separated by commas.
 func textOf(value any) (string, error) {
 	switch v := value.(type) {
-	case string:
-		return v, nil
-	case int64:
-		return strconv.FormatInt(v, 10), nil
+	case string, int64, bool:
+		return fmt.Sprint(v), nil
 	case float64:
 		return strconv.FormatFloat(v, 'f', -1, 64), nil
-	case bool:
-		return strconv.FormatBool(v), nil
 	case []any:
 		var items []string
 		for _, item := range v {

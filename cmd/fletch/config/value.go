@@ -20,9 +20,11 @@ type Value interface {
 	Set(text string) error
 }
 
-type valueFunc func(text string) error
+// Func is a Value that a function sets.
+type Func func(text string) error
 
-func (f valueFunc) Set(text string) error { return f(text) }
+// Set implements Value.
+func (f Func) Set(text string) error { return f(text) }
 
 type switchValue struct{ to *bool }
 
@@ -45,7 +47,7 @@ func Text(to *string) Value {
 
 // Checked is a text that check accepts.
 func Checked(to *string, check func(string) error) Value {
-	return valueFunc(func(text string) error {
+	return Func(func(text string) error {
 		*to = text
 		return check(text)
 	})
@@ -53,7 +55,7 @@ func Checked(to *string, check func(string) error) Value {
 
 // Choice is one of several words.
 func Choice(to *string, words ...string) Value {
-	return valueFunc(func(text string) error {
+	return Func(func(text string) error {
 		if !slices.Contains(words, text) {
 			return fmt.Errorf("want %s", strings.Join(words, " or "))
 		}
@@ -64,7 +66,7 @@ func Choice(to *string, words ...string) Value {
 
 // Count is a number within limits.
 func Count(to *int, least, most int) Value {
-	return valueFunc(func(text string) error {
+	return Func(func(text string) error {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < least || n > most {
 			return fmt.Errorf("want a number from %d to %d", least, most)
@@ -76,7 +78,7 @@ func Count(to *int, least, most int) Value {
 
 // Size is a number of bytes.
 func Size(to *int64, least, most int64) Value {
-	return valueFunc(func(text string) error {
+	return Func(func(text string) error {
 		n, err := local.ParseSize(text)
 		switch {
 		case err != nil:
@@ -93,7 +95,7 @@ func Size(to *int64, least, most int64) Value {
 
 // Duration is a time with its unit.
 func Duration(to *time.Duration, least time.Duration) Value {
-	return valueFunc(func(text string) error {
+	return Func(func(text string) error {
 		d, err := time.ParseDuration(text)
 		if err != nil || d < least {
 			return fmt.Errorf("want a duration of at least %v, such as 10s or 2m", least)
@@ -105,7 +107,7 @@ func Duration(to *time.Duration, least time.Duration) Value {
 
 // Address is host:port. A listener's address may lack the host.
 func Address(to *string) Value {
-	return valueFunc(func(text string) error {
+	return Func(func(text string) error {
 		if !isAddress(text) {
 			return errors.New("want an address, as host:port")
 		}
@@ -118,7 +120,7 @@ func Address(to *string) Value {
 
 // Addresses are several addresses host:port, separated by commas.
 func Addresses(to *[]string) Value {
-	return valueFunc(func(text string) error {
+	return Func(func(text string) error {
 		var list []string
 		for address := range strings.SplitSeq(text, ",") {
 			address = strings.TrimSpace(address)
@@ -134,7 +136,7 @@ func Addresses(to *[]string) Value {
 
 // Paths accepts paths that are separated by commas. They become absolute.
 func Paths(to *[]string) Value {
-	return valueFunc(func(text string) error {
+	return Func(func(text string) error {
 		var paths []string
 		for path := range strings.SplitSeq(text, ",") {
 			absolute, err := filepath.Abs(strings.TrimSpace(path))
@@ -150,7 +152,7 @@ func Paths(to *[]string) Value {
 
 // Labels are the labels of a worker, separated by commas.
 func Labels(to *[]string) Value {
-	return valueFunc(func(text string) (err error) {
+	return Func(func(text string) (err error) {
 		*to, err = plan.ParseLabels(text)
 		return err
 	})
@@ -170,7 +172,7 @@ type Pair struct{ Name, Address string }
 
 // Pairs are several pairs name=host:port, separated by commas.
 func Pairs(to *[]Pair) Value {
-	return valueFunc(func(text string) error {
+	return Func(func(text string) error {
 		var list []Pair
 		for item := range strings.SplitSeq(text, ",") {
 			name, address, ok := strings.Cut(strings.TrimSpace(item), "=")
