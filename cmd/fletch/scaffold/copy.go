@@ -47,15 +47,6 @@ func versionIn(dir string) string {
 	return unknownVersion
 }
 
-// createCopy writes this program's sources to a directory, unless another process is faster. It reports whether it did.
-func createCopy(dir string) (created bool, err error) {
-	err = stageCopy(dir, func(staged string) error { return os.Rename(staged, dir) })
-	if err != nil && hasFletch(dir) {
-		return false, nil
-	}
-	return err == nil, err
-}
-
 // replaceCopy writes this program's sources to a directory, in place of what it has.
 func replaceCopy(dir string) error {
 	if exists(filepath.Join(dir, ".git")) {

@@ -75,14 +75,11 @@ func (d *draft) provideFletch(p *project) (origin, error) {
 	if hasFletch(from.dir) {
 		return from, nil
 	}
-	users, err := p.usersOf(from.dir) // a fresh clone has some, if git ignores the copy
-	if err != nil {
-		return from, err
-	}
+	users := p.usersOf(from.dir) // a fresh clone has some, if git ignores the copy
 	if err := checkSameVersion(from.dir, users); err != nil {
 		return from, err
 	}
-	err = d.createCopy(from.dir)
+	err := d.createCopy(from.dir)
 	if errors.Is(err, fs.ErrPermission) && p.work == nil { // the repository is somebody else's
 		from = origin{dir: copyIn(d.dir)}
 		err = d.createCopy(from.dir)
@@ -108,13 +105,16 @@ func (d *draft) neighboursOrigin(p *project) origin {
 	return outer.origin()
 }
 
+// createCopy writes this program's sources to a directory, unless another process is faster.
 func (d *draft) createCopy(dir string) error {
 	if err := d.mkdirAll(filepath.Dir(dir)); err != nil {
 		return err
 	}
-	created, err := createCopy(dir)
-	if created {
+	err := stageCopy(dir, func(staged string) error { return os.Rename(staged, dir) })
+	if err == nil {
 		d.madeCopy = dir
+	} else if hasFletch(dir) {
+		return nil
 	}
 	return err
 }

@@ -81,12 +81,10 @@ func (p *project) owns(o origin) bool {
 }
 
 // usersOf returns the modules that take Fletch from a copy, in the order of their directories.
-func (p *project) usersOf(copyDir string) ([]*goModule, error) {
-	users, err := modulesBelow(p.root)
-	if holder, _ := holderOf(copyDir); err == nil && !contains(p.root, holder) {
-		var outside []*goModule
-		outside, err = modulesBelow(holder)
-		users = append(users, outside...)
+func (p *project) usersOf(copyDir string) []*goModule {
+	users := modulesBelow(p.root)
+	if holder, _ := holderOf(copyDir); !contains(p.root, holder) {
+		users = append(users, modulesBelow(holder)...)
 	}
 	if p.work != nil {
 		users = append(users, p.work.members...)
@@ -96,12 +94,13 @@ func (p *project) usersOf(copyDir string) ([]*goModule, error) {
 		return m.origin().dir != copyDir || contains(copyDir, m.dir)
 	})
 	slices.SortFunc(users, func(a, b *goModule) int { return strings.Compare(a.dir, b.dir) })
-	return slices.CompactFunc(users, func(a, b *goModule) bool { return a.dir == b.dir }), err
+	return slices.CompactFunc(users, func(a, b *goModule) bool { return a.dir == b.dir })
 }
 
 // modulesBelow returns the modules in a tree. It leaves out what it can't read, which the go tool can't build either.
-func modulesBelow(top string) (modules []*goModule, err error) {
-	err = fs.WalkDir(os.DirFS(top), ".", func(name string, d fs.DirEntry, err error) error {
+func modulesBelow(top string) (modules []*goModule) {
+	//nolint:errcheck // the function returns no error
+	fs.WalkDir(os.DirFS(top), ".", func(name string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 		case d.IsDir() && d.Name() == ".git":
@@ -113,7 +112,7 @@ func modulesBelow(top string) (modules []*goModule, err error) {
 		}
 		return nil //nolint:nilerr // see above
 	})
-	return modules, err
+	return modules
 }
 
 const changeAll = "to change the version of all these jobs, run fletch vendor --all in one of them"

@@ -32,11 +32,7 @@ func Vendor(ctx context.Context, all bool) (dir string, notes []string, err erro
 	if err != nil {
 		return "", nil, err
 	}
-	others, err := p.usersOf(copyDir)
-	if err != nil {
-		return "", nil, err
-	}
-	others = slices.DeleteFunc(others, func(other *goModule) bool { return other.dir == m.dir })
+	others := slices.DeleteFunc(p.usersOf(copyDir), func(other *goModule) bool { return other.dir == m.dir })
 	if isOwn := m.origin().dir == copyIn(m.dir); !all && !isOwn {
 		if err := checkSameVersion(copyDir, others); err != nil {
 			return "", nil, err
