@@ -31,37 +31,31 @@ func clusterCommand() *cli.Command {
 }
 
 // clusterSettings describe a local cluster.
-type clusterSettings struct {
-	dir              string
-	masters, workers int
-	memory           int64
-	slots            int
-	parallelism      int
-}
+type clusterSettings struct{ cluster.Config }
 
 func (s *clusterSettings) section() config.Section {
 	return config.Section{Name: "cluster", Settings: []config.Setting{
 		s.dirSetting(),
-		{Name: "masters", Usage: "start `N` masters: 1, 3 or 5 (default: 3; fixed once the cluster exists)", Value: config.Count(&s.masters, 1, 9)},
-		{Name: "workers", Usage: "start `N` workers (default: the previous number; at first 4)", Value: config.Count(&s.workers, 1, 256)},
-		{Name: "memory", Usage: "let all workers together use `SIZE` (default: the previous value; at first half of the memory)", Value: config.Size(&s.memory, machine.LeastMemory, 1<<60)},
-		{Name: "slots", Usage: "run up to `N` attempts on a worker (default: the previous value; at first 2 for each core of the worker's share, or 1 if workers share cores)", Value: config.Count(&s.slots, 1, 1<<14)},
+		{Name: "masters", Usage: "start `N` masters: 1, 3 or 5 (default: 3; fixed once the cluster exists)", Value: config.Count(&s.Masters, 1, 9)},
+		{Name: "workers", Usage: "start `N` workers (default: the previous number; at first 4)", Value: config.Count(&s.Workers, 1, 256)},
+		{Name: "memory", Usage: "let all workers together use `SIZE` (default: the previous value; at first half of the memory)", Value: config.Size(&s.MemoryBytes, machine.LeastMemory, 1<<60)},
+		{Name: "slots", Usage: "run up to `N` attempts on a worker (default: the previous value; at first 2 for each core of the worker's share, or 1 if workers share cores)", Value: config.Count(&s.Slots, 1, 1<<14)},
 		// Only a flag, because FLETCH_PARALLELISM may be set for jobs that run in one process.
-		{Name: "parallelism", Usage: "let a job use `N` cores at a time on a worker (default: the previous value; at first an equal share of the cores)", Value: config.Count(&s.parallelism, 1, 4096), FlagOnly: true},
+		{Name: "parallelism", Usage: "let a job use `N` cores at a time on a worker (default: the previous value; at first an equal share of the cores)", Value: config.Count(&s.Parallelism, 1, 4096), FlagOnly: true},
 	}}
 }
 
 func (s *clusterSettings) dirSetting() config.Setting {
-	return config.Setting{Name: "dir", Usage: "store all data in `DIR` (default: fletch/cluster in $XDG_STATE_HOME)", Value: config.Text(&s.dir)}
+	return config.Setting{Name: "dir", Usage: "store all data in `DIR` (default: fletch/cluster in $XDG_STATE_HOME)", Value: config.Text(&s.Dir)}
 }
 
 // defaults completes the settings.
 func (s *clusterSettings) defaults() (err error) {
-	if s.dir == "" {
-		s.dir, err = cluster.DefaultDir()
+	if s.Dir == "" {
+		s.Dir, err = cluster.DefaultDir()
 		return err
 	}
-	s.dir, err = filepath.Abs(s.dir)
+	s.Dir, err = filepath.Abs(s.Dir)
 	return err
 }
 
@@ -69,7 +63,7 @@ func (s *clusterSettings) defaults() (err error) {
 const upTimeout = 30 * time.Second
 
 func clusterUpCommand() *cli.Command {
-	var s clusterSettings
+	s := clusterSettings{cluster.Config{Cores: runtime.GOMAXPROCS(0), Wait: upTimeout}}
 	var out output
 	return command(&cli.Command{Name: "up", Usage: "start a cluster in the background",
 		Description: `The command waits until the cluster is ready and prints the addresses. All other commands
@@ -80,41 +74,30 @@ accept connections only from this machine.
 To add a worker with labels, run fletch worker --labels LABELS --master ADDRESSES, with the
 addresses of the masters.`,
 	},
-		func(c *cli.Context) error {
+		func(c *cli.Context) (err error) {
 			if err := cmp.Or(platform.RequireLinux("a local cluster"), s.defaults()); err != nil {
 				return err
 			}
-			program, err := os.Executable()
-			if err != nil {
+			if s.Program, err = os.Executable(); err != nil {
 				return err
 			}
-			var env []string
 			if variable, err := plugins.SumVariable(plugins.ThisFile, userdir.ProgramSum); err == nil {
-				env = append(env, variable) // without it, each process hashes the program
+				s.Env = []string{variable} // without it, each process hashes the program
 			}
 			ctx, stop := interruptible(c)
 			defer stop()
-			r, err := cluster.Up(ctx, cluster.Config{
-				Dir: s.dir, Masters: s.masters, Workers: s.workers, MemoryBytes: s.memory, Cores: runtime.GOMAXPROCS(0), Slots: s.slots, Parallelism: s.parallelism,
-				Program: program, Env: env, Wait: upTimeout,
-			})
-			if errors.As(err, new(*terminal.UsageError)) {
-				return err
-			}
+			r, err := cluster.Up(ctx, s.Config)
 			if err != nil {
-				if outdated, unknown := cluster.Outdated(s.dir); unknown == nil && outdated {
-					err = fmt.Errorf("%w\n\nprocesses of this cluster run another build of fletch, which may not understand this one: restart it with %s", err, restart(s.dir))
+				if !errors.As(err, new(*terminal.UsageError)) && cluster.Outdated(s.Dir) {
+					err = fmt.Errorf("%w\n\nprocesses of this cluster run another build of fletch, which may not understand this one: restart it with %s", err, restart(s.Dir))
 				}
 				return err
 			}
-			if outdated, err := cluster.Outdated(s.dir); err == nil && outdated {
-				fmt.Fprintf(c.App.ErrWriter, "warning: the cluster runs another build of fletch than this one: restart it with %s\n", restart(s.dir))
+			if cluster.Outdated(s.Dir) {
+				fmt.Fprintf(c.App.ErrWriter, "warning: the cluster runs another build of fletch than this one: restart it with %s\n", restart(s.Dir))
 			}
 			warnUnconfined(c.App.ErrWriter, r)
-			if out.json {
-				return printJSON(c.App.Writer, r)
-			}
-			return printUp(c, r)
+			return printResult(c, out, r, printUp)
 		}, s.section(), out.section())
 }
 
@@ -163,22 +146,18 @@ func clusterDownCommand() *cli.Command {
 			}
 			ctx, stop := interruptible(c)
 			defer stop()
-			e, err := cluster.Down(ctx, s.dir, remove)
+			e, err := cluster.Down(ctx, s.Dir, remove)
 			if err != nil {
 				return err
 			}
-			if out.json {
-				return printJSON(c.App.Writer, e)
-			}
-			printDown(c, e)
-			return nil
+			return printResult(c, out, e, printDown)
 		}, config.Section{Name: "cluster", Settings: []config.Setting{
 			s.dirSetting(),
 			{Name: "delete", Usage: "delete the cluster's data: its jobs' history, plugins and logs", Value: config.Switch(&remove), FlagOnly: true},
 		}}, out.section())
 }
 
-func printDown(c *cli.Context, e *cluster.Ended) {
+func printDown(c *cli.Context, e *cluster.Ended) error {
 	w := c.App.ErrWriter
 	if len(e.Stopped) == 0 {
 		fmt.Fprintf(w, "no cluster is running in %s\n", e.Dir)
@@ -191,6 +170,7 @@ func printDown(c *cli.Context, e *cluster.Ended) {
 	if e.Deleted {
 		fmt.Fprintf(w, "deleted the cluster's data in %s\n", e.Dir)
 	}
+	return nil
 }
 
 func clusterStatusCommand() *cli.Command {
@@ -203,7 +183,7 @@ func clusterStatusCommand() *cli.Command {
 				return err
 			}
 			if len(to.masters) == 0 {
-				if to.masters, err = cluster.Running(s.dir); err != nil {
+				if to.masters, err = cluster.Running(s.Dir); err != nil {
 					return err
 				}
 			}
@@ -217,10 +197,7 @@ func showStatus(ctx context.Context, c *cli.Context, cl *client.Client, out outp
 	if err != nil && len(s.Masters) == 0 {
 		return err
 	}
-	if out.json {
-		return errors.Join(printJSON(c.App.Writer, s), err)
-	}
-	return errors.Join(printStatus(c, &s), err)
+	return errors.Join(printResult(c, out, &s, printStatus), err)
 }
 
 func printStatus(c *cli.Context, s *client.Status) error {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -14,11 +13,12 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/cmd/fletch/config"
+	"fletch/cmd/fletch/launch"
 	"fletch/internal/text/terminal"
 )
 
 // errInterrupted means that a signal ended the command.
-var errInterrupted = errors.New("interrupted")
+var errInterrupted = launch.ErrInterrupted
 
 // sections returns the sections that a configuration file may have.
 func sections() []config.Section {
@@ -116,6 +116,14 @@ func interruptibleWithShutdown(c *cli.Context, shutdown func()) (context.Context
 		signal.Stop(signals)
 		cancel(nil)
 	}
+}
+
+// printResult prints a command's result with show, or as JSON.
+func printResult[T any](c *cli.Context, out output, result T, show func(*cli.Context, T) error) error {
+	if out.json {
+		return printJSON(c.App.Writer, result)
+	}
+	return show(c, result)
 }
 
 // printJSON prints a value as JSON, for programs.

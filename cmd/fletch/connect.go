@@ -100,9 +100,6 @@ func resultCommand[T any](
 		if err != nil {
 			return err
 		}
-		if out.json {
-			return printJSON(c.App.Writer, result)
-		}
-		return show(c, result)
+		return printResult(c, out, result, show)
 	}, append(from, out.section())...)
 }

@@ -25,22 +25,12 @@ func doctorCommand() *cli.Command {
 		func(c *cli.Context) error {
 			ctx, stop := interruptible(c)
 			defer stop()
-			found := doctor.Run(ctx, doctor.Checks(checkSandbox, confine.MachineHasGroups(), to.diagnose))
+			found := doctor.Run(ctx, checkSandbox, confine.MachineHasGroups(), to.diagnose)
 			if err := context.Cause(ctx); err != nil {
 				return err
 			}
-			if out.json {
-				if err := printJSON(c.App.Writer, found); err != nil {
-					return err
-				}
-			} else {
-				var rows [][]string
-				for _, f := range found {
-					rows = append(rows, []string{string(f.Level), f.Check, f.Text})
-				}
-				if err := printTable(c.App.Writer, "LEVEL CHECK FOUND", rows); err != nil {
-					return err
-				}
+			if err := printResult(c, out, found, printFindings); err != nil {
+				return err
 			}
 			for _, f := range found {
 				if f.Level == doctor.Fail {
@@ -49,6 +39,14 @@ func doctorCommand() *cli.Command {
 			}
 			return nil
 		}, to.section(), out.section())
+}
+
+func printFindings(c *cli.Context, found []doctor.Finding) error {
+	var rows [][]string
+	for _, f := range found {
+		rows = append(rows, []string{string(f.Level), f.Check, f.Text})
+	}
+	return printTable(c.App.Writer, "LEVEL CHECK FOUND", rows)
 }
 
 // diagnoseTimeout is how long the cluster may take to answer if --timeout is not given.
@@ -72,10 +70,9 @@ func (s *clientSettings) diagnose(ctx context.Context) (level doctor.Level, text
 		return doctor.Fail, fmt.Sprintf("%v: check with fletch cluster status whether it is running", err)
 	}
 	text = fmt.Sprintf("leader %s, %d masters, %d workers", st.Leader, len(st.Masters), len(st.Workers))
-	if dir, err := cluster.DefaultDir(); err == nil && len(s.masters) == 0 { // it is the local cluster
-		if outdated, err := cluster.Outdated(dir); err == nil && outdated {
-			return doctor.Warn, text + ", but it runs another build of fletch than this one: restart it with " + restart(dir)
-		}
+	isLocal := len(s.masters) == 0
+	if dir, err := cluster.DefaultDir(); err == nil && isLocal && cluster.Outdated(dir) {
+		return doctor.Warn, text + ", but it runs another build of fletch than this one: restart it with " + restart(dir)
 	}
 	return doctor.OK, text
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/client"
-	"fletch/cmd/fletch/launch"
 	"fletch/internal/text/spelling"
 	"fletch/internal/text/terminal"
 	"fletch/local"
@@ -73,7 +72,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 // codeOf returns the exit code for an error.
 func codeOf(err error) int {
 	switch {
-	case errors.Is(err, launch.ErrInterrupted), errors.Is(err, errInterrupted):
+	case errors.Is(err, errInterrupted):
 		return local.ExitInterrupted
 	case errors.As(err, new(*terminal.UsageError)):
 		return local.ExitUsage

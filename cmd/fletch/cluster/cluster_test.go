@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -156,24 +157,18 @@ func testStop(t *testing.T, on func(f func())) {
 		t.Fatal(err)
 	}
 	pids := []Process{*exits, *ignores}
-	var list, killed []stopped
+	var first, firstKilled, second, secondKilled []string
 	var err, killErr error
 	on(func() {
 		// The first grace period can't expire, and the second always does.
-		list, err = stop([]*Process{exits, ended, &reused, {ID: "never"}}, time.Hour)
-		killed, killErr = stop([]*Process{ignores}, time.Millisecond)
+		first, firstKilled, err = stop([]*Process{exits, ended, &reused, {ID: "never"}}, time.Hour)
+		second, secondKilled, killErr = stop([]*Process{ignores}, time.Millisecond)
 	})
 	if err := errors.Join(err, killErr); err != nil {
 		t.Fatal(err)
 	}
-	var got []string
-	for _, s := range append(list, killed...) {
-		if s.killed {
-			s.ID += " killed"
-		}
-		got = append(got, s.ID)
-	}
-	if want := "exits, ignores killed"; strings.Join(got, ", ") != want {
+	got := fmt.Sprint(first, firstKilled, second, secondKilled)
+	if want := "[exits] [] [ignores] [ignores]"; got != want {
 		t.Errorf("stopped %q, want %s", got, want)
 	}
 	if pids[0].running() || pids[1].running() || !bystander.running() || exits.PID != 0 {

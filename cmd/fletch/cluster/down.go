@@ -34,14 +34,10 @@ func Down(ctx context.Context, dir string, remove bool) (*Ended, error) {
 		return e, err
 	}
 	for _, group := range [][]*Process{s.Workers, s.Masters} {
-		ended, stopErr := stop(group, stopGrace)
+		ended, killed, stopErr := stop(group, stopGrace)
 		err = errors.Join(err, stopErr)
-		for _, p := range ended {
-			e.Stopped = append(e.Stopped, p.ID)
-			if p.killed {
-				e.Killed = append(e.Killed, p.ID)
-			}
-		}
+		e.Stopped = append(e.Stopped, ended...)
+		e.Killed = append(e.Killed, killed...)
 	}
 	if err != nil || !remove {
 		return e, errors.Join(err, s.save(dir))

@@ -75,22 +75,15 @@ func (p *Process) open() (h handle, ok bool, err error) {
 	return h, ok, err
 }
 
-// stopped is a process that stop has ended.
-type stopped struct {
-	*Process
-	killed bool // it did not end in time
-}
-
-// stop ends processes with SIGINT, and after grace with SIGKILL. It returns those that were running. It does not use
-// SIGTERM, because that makes a worker shut down gracefully, which is pointless when the whole cluster stops.
-func stop(processes []*Process, grace time.Duration) (ended []stopped, err error) {
+// stop ends processes with SIGINT, and after grace with SIGKILL. It returns the IDs of those that were running, and of
+// those among them that did not end in time. It does not use SIGTERM, because that makes a worker shut down gracefully,
+// which is pointless when the whole cluster stops.
+func stop(processes []*Process, grace time.Duration) (ended, killed []string, err error) {
 	var open []handle
 	var errs []error
 	for _, p := range processes {
 		h, ok, err := p.open()
-		if err != nil {
-			errs = append(errs, err)
-		}
+		errs = append(errs, err)
 		if ok {
 			open = append(open, h)
 			errs = append(errs, h.signal(unix.SIGINT))
@@ -104,11 +97,14 @@ func stop(processes []*Process, grace time.Duration) (ended []stopped, err error
 		}
 		errs = append(errs, err, h.close())
 		if err == nil {
-			ended = append(ended, stopped{h.Process, !exited})
+			ended = append(ended, h.ID)
+			if !exited {
+				killed = append(killed, h.ID)
+			}
 			h.PID, h.Started, h.Boot = 0, 0, ""
 		}
 	}
-	return ended, errors.Join(errs...)
+	return ended, killed, errors.Join(errs...)
 }
 
 // killTimeout is how long the kernel may take to end a killed process.

@@ -10,16 +10,16 @@ import (
 )
 
 // Outdated reports whether a process of the cluster in a directory runs another program than this one. This happens
-// after fletch was rebuilt, because running processes keep their program.
-func Outdated(dir string) (bool, error) {
+// after fletch was rebuilt, because running processes keep their program. If that can't be told, it returns false.
+func Outdated(dir string) bool {
 	s, err := load(dir)
 	if err != nil || s == nil {
-		return false, err
+		return false
 	}
 	const this = "/proc/self/exe"
 	info, err := os.Stat(this)
 	if err != nil {
-		return false, err
+		return false
 	}
 	same := []os.FileInfo{info}
 	for _, p := range s.all() {
@@ -32,17 +32,17 @@ func Outdated(dir string) (bool, error) {
 			continue
 		}
 		if err != nil {
-			return false, err
+			return false
 		}
 		if slices.ContainsFunc(same, func(other os.FileInfo) bool { return os.SameFile(info, other) }) {
 			continue
 		}
 		if equal, err := equalFiles(this, program); err != nil || !equal {
-			return err == nil, err
+			return err == nil
 		}
 		same = append(same, info)
 	}
-	return false, nil
+	return false
 }
 
 func equalFiles(a, b string) (bool, error) {

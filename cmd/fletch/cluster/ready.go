@@ -148,12 +148,8 @@ func missing(s *client.Status, r *Result) error {
 			return fmt.Errorf("master %s does not answer the leader", m.ID)
 		}
 	}
-	pids := make(map[int]bool)
-	for _, w := range s.Workers {
-		pids[w.PID] = true
-	}
 	for _, w := range r.Workers {
-		if !pids[w.PID] {
+		if !slices.ContainsFunc(s.Workers, func(known client.Worker) bool { return known.PID == w.PID }) {
 			return fmt.Errorf("worker %s is not known to the leader yet", w.ID)
 		}
 	}

@@ -115,54 +115,39 @@ func plan(s *state, config Config) (*state, error) {
 		return nil, terminal.Usagef("%d MiB of memory are not enough for %d workers: give them at least %d MiB, which is %d MiB each, or start fewer --workers",
 			s.MemoryBytes>>20, workers, least>>20, machine.LeastMemory>>20)
 	}
-	ports := newPorts(s)
-	var err error
-	if s.Masters, err = ports.extend(s.Masters, "m", masters); err != nil {
+	if err := s.extend(&s.Masters, "m", masters); err != nil {
 		return nil, err
 	}
-	s.Workers, err = ports.extend(s.Workers, "w", workers)
-	return s, err
+	return s, s.extend(&s.Workers, "w", workers)
 }
 
 // The range of ports to choose from. The kernel does not use it for outgoing connections, so the ports are still free
 // when the cluster starts again.
 const firstPort, endPort = 12_000, 32_000
 
-// ports chooses free ports.
-type ports map[string]bool // the addresses that are taken
-
-func newPorts(s *state) ports {
-	taken := make(ports)
-	for _, p := range s.all() {
-		taken[p.Address] = true
-	}
-	return taken
-}
-
-// extend adds processes to a list until it has n.
-func (taken ports) extend(list []*Process, prefix string, n int) ([]*Process, error) {
-	for len(list) < n {
-		address, err := taken.choose()
+// extend adds processes to s.Masters or s.Workers until it has n.
+func (s *state) extend(list *[]*Process, prefix string, n int) error {
+	for len(*list) < n {
+		address, err := s.freeAddress()
 		if err != nil {
-			return nil, err
+			return err
 		}
-		list = append(list, &Process{ID: prefix + strconv.Itoa(len(list)+1), Address: address})
+		*list = append(*list, &Process{ID: prefix + strconv.Itoa(len(*list)+1), Address: address})
 	}
-	return list, nil
+	return nil
 }
 
-func (taken ports) choose() (string, error) {
+func (s *state) freeAddress() (string, error) {
 	var err error
 	for range 1000 {
 		address := net.JoinHostPort("127.0.0.1", strconv.Itoa(firstPort+mathrand.IntN(endPort-firstPort)))
-		if taken[address] {
+		if slices.ContainsFunc(s.all(), func(p *Process) bool { return p.Address == address }) {
 			continue
 		}
 		var l net.Listener
 		if l, err = net.Listen("tcp", address); err != nil { //nolint:noctx // it returns immediately
 			continue
 		}
-		taken[address] = true
 		return address, l.Close()
 	}
 	return "", fmt.Errorf("find a free port: %w", err)
@@ -215,7 +200,7 @@ func (s *state) up(ctx context.Context, config Config) (*Result, error) {
 	for _, d := range started {
 		processes = append(processes, d.Process)
 	}
-	_, stopErr := stop(processes, stopGrace)
+	_, _, stopErr := stop(processes, stopGrace)
 	return nil, errors.Join(err, stopErr, s.save(config.Dir))
 }
 

@@ -39,34 +39,26 @@ type Finding struct {
 	Text  string `json:"text"` // what was found, and what to do unless the level is ok
 }
 
-// Check is one check. Run performs it.
-type Check struct {
-	Name string
-	Run  func(ctx context.Context) (Level, string)
-}
+// checkFunc performs one check.
+type checkFunc = func(context.Context) (Level, string)
 
 // checkTimeout is the time limit of one check.
 const checkTimeout = 15 * time.Second
 
-// Run performs the checks one after the other.
-func Run(ctx context.Context, checks []Check) []Finding {
-	findings := make([]Finding, 0, len(checks))
-	for _, c := range checks {
-		within, cancel := context.WithTimeout(ctx, checkTimeout)
-		level, text := c.Run(within)
-		cancel()
-		findings = append(findings, Finding{c.Name, level, text})
+// Run performs all checks, one after the other. sandbox returns why a worker can't sandbox jobs here, or what Landlock
+// hides if it has to use that. groups says whether the machine has cgroups that can limit them. cluster checks the
+// cluster.
+func Run(ctx context.Context, sandbox func() (landlock string, err error), groups bool, cluster checkFunc) []Finding {
+	run := func(name string, check checkFunc) Finding {
+		ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+		defer cancel()
+		level, text := check(ctx)
+		return Finding{name, level, text}
 	}
-	return findings
-}
-
-// Checks returns all checks. sandbox returns why a worker can't sandbox jobs here, or what Landlock hides if it has to use that.
-// groups reports whether the machine has cgroups that can limit them. cluster checks the cluster.
-func Checks(sandbox func() (landlock string, err error), groups bool, cluster func(context.Context) (Level, string)) []Check {
-	return []Check{
-		{"go", goTool}, {"gcc", compiler}, {"cache", cache},
-		{"memory", memory}, {"tmp", temporary}, {"cores", cores}, {"files", files}, {"jobs", jobs(sandbox, groups)},
-		{"cluster", cluster},
+	return []Finding{
+		run("go", goTool), run("gcc", compiler), run("cache", cache),
+		run("memory", memory), run("tmp", temporary), run("cores", cores), run("files", files),
+		run("jobs", jobs(sandbox, groups)), run("cluster", cluster),
 	}
 }
 
@@ -184,7 +176,7 @@ func files(context.Context) (Level, string) {
 }
 
 // jobs checks whether a worker can sandbox jobs.
-func jobs(sandbox func() (landlock string, err error), groups bool) func(context.Context) (Level, string) {
+func jobs(sandbox func() (landlock string, err error), groups bool) checkFunc {
 	return func(context.Context) (Level, string) {
 		switch landlock, err := sandbox(); {
 		case landlock != "":
