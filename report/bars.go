@@ -61,11 +61,9 @@ func (b *bars) log(lines []byte) []byte {
 	if b.drawn.IsZero() {
 		return lines
 	}
-	var out bytes.Buffer
-	b.home(&out)
-	out.WriteString(eraseDown)
+	out := bytes.NewBuffer(b.done())
 	out.Write(lines)
-	b.draw(&out)
+	b.draw(out)
 	return out.Bytes()
 }
 

@@ -82,13 +82,8 @@ func flagsOf(flags []cli.Flag, commands []*cli.Command) []cli.Flag {
 // takesValue reports whether the word after a flag is the flag's value.
 func takesValue(flags []cli.Flag, word string) bool {
 	name, _, hasValue := strings.Cut(strings.TrimLeft(word, "-"), "=")
-	if hasValue {
-		return false
-	}
-	for _, f := range flags {
-		if _, isSwitch := f.(*cli.BoolFlag); !isSwitch && slices.Contains(f.Names(), name) {
-			return true
-		}
-	}
-	return false
+	return !hasValue && slices.ContainsFunc(flags, func(f cli.Flag) bool {
+		_, isSwitch := f.(*cli.BoolFlag)
+		return !isSwitch && slices.Contains(f.Names(), name)
+	})
 }

@@ -57,9 +57,6 @@ func (m manual) Title() string { return strings.Join(m.words, "-") }
 // Call returns what a user types, such as fletch job status.
 func (m manual) Call() string { return strings.Join(m.words, " ") }
 
-// Version returns the version of Fletch.
-func (m manual) Version() string { return fletch.Version }
-
 // Arguments returns what follows the call.
 func (m manual) Arguments() string {
 	if m.ArgsUsage == "" && len(m.Subcommands) > 0 {
@@ -79,7 +76,7 @@ func (m manual) Options() (options [][2]string) {
 
 // manualTemplate makes a page in the language of man, in which a line that begins with a dot is an instruction.
 var manualTemplate = template.Must(template.New("manual").Funcs(template.FuncMap{"text": manualText, "paragraphs": manualParagraphs}).Parse(
-	`.TH {{.Title}} 1 "" "Fletch {{.Version}}"
+	`.TH {{.Title}} 1 "" "Fletch ` + fletch.Version + `"
 .SH NAME
 {{text .Title}} \- {{text .Usage}}
 .SH SYNOPSIS

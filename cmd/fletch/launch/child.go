@@ -30,7 +30,6 @@ type child struct {
 	pipes  []*os.File // the ends that the relays read; none unless the job has secrets
 	relays sync.WaitGroup
 	config Config
-	help   bool       // the job was asked for its help, which package flag prints before it ends the process
 	ended  chan error // receives the result of cmd.Wait; capacity 1
 }
 
@@ -45,7 +44,7 @@ func start(ctx context.Context, p program, config Config) (*child, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("make a file for the job's status: %w", err), p.release())
 	}
-	c := &child{cmd: exec.CommandContext(context.WithoutCancel(ctx), p.path, append(p.args, config.Args...)...), status: status, config: config, help: describe.AsksHelp(config.Args), ended: make(chan error, 1)}
+	c := &child{cmd: exec.CommandContext(context.WithoutCancel(ctx), p.path, append(p.args, config.Args...)...), status: status, config: config, ended: make(chan error, 1)}
 	c.cmd.Args[0] = p.name
 	c.cmd.Stdin, c.cmd.Stdout, c.cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	c.cmd.ExtraFiles = []*os.File{status}
@@ -154,10 +153,10 @@ func (c *child) outcome(err error, interrupted bool) (code int, _ error) {
 	if interrupted || status.Ended || endedBy(state, os.Interrupt) || endedBy(state, syscall.SIGTERM) {
 		return 0, fmt.Errorf("%w: %s", ErrInterrupted, published)
 	}
-	if state.ExitCode() == 0 && c.help {
+	if state.ExitCode() == 0 && describe.AsksHelp(c.config.Args) { // package flag prints the help and ends the process
 		return local.ExitDone, nil
 	}
-	return 0, &EndError{state, published}
+	return 0, endError(state, published)
 }
 
 const nothingPublished = "no output was published"
@@ -174,24 +173,19 @@ func (c *child) readStatus() (local.Status, error) {
 	return local.ParseStatus(string(text)), err
 }
 
-// EndError means that the child ended without a status from local.Main.
-type EndError struct {
-	state     *os.ProcessState
-	published string // what became of the outputs
-}
-
-func (e *EndError) Error() string {
+// endError explains why the child ended without a status from local.Main. published says what became of the outputs.
+func endError(state *os.ProcessState, published string) error {
 	switch {
-	case endedBy(e.state, syscall.SIGKILL):
-		return "the job's process was killed, which the kernel does if memory runs out: give the job less with --memory, or the machine more; " + e.published
-	case !e.state.Exited():
-		return fmt.Sprintf("the job's process was ended by a signal (%v); %s", e.state, e.published)
-	case e.state.ExitCode() == 0:
-		return "the job's process ended with exit code 0, but reported no result: its main function must call local.Main(Job), and its code must not call os.Exit"
-	case e.state.ExitCode() == goCrash:
-		return "the job's process ended with exit code 2: its code crashed (see Go's output above), refused its flags, or called os.Exit; " + e.published
+	case endedBy(state, syscall.SIGKILL):
+		return errors.New("the job's process was killed, which the kernel does if memory runs out: give the job less with --memory, or the machine more; " + published)
+	case !state.Exited():
+		return fmt.Errorf("the job's process was ended by a signal (%v); %s", state, published)
+	case state.ExitCode() == 0:
+		return errors.New("the job's process ended with exit code 0, but reported no result: its main function must call local.Main(Job), and its code must not call os.Exit")
+	case state.ExitCode() == goCrash:
+		return errors.New("the job's process ended with exit code 2: its code crashed (see Go's output above), refused its flags, or called os.Exit; " + published)
 	}
-	return fmt.Sprintf("the job's process ended with exit code %d: its code called os.Exit or log.Fatal; %s", e.state.ExitCode(), e.published)
+	return fmt.Errorf("the job's process ended with exit code %d: its code called os.Exit or log.Fatal; %s", state.ExitCode(), published)
 }
 
 // goCrash is the exit code of a Go program after an unrecovered panic or a fatal error.

@@ -94,7 +94,8 @@ func (v View) jobs() []string {
 			share = fmt.Sprintf("%s %d%%", bar(int(100*answered), 100), int(100*answered))
 		}
 		if at == "" {
-			at = cmp.Or(j.Waits, firstLine(j.Error))
+			firstLine, _, _ := strings.Cut(j.Error, "\n")
+			at = cmp.Or(j.Waits, firstLine)
 		}
 		rows = append(rows, []string{j.ID, string(j.State), share, formatSeconds(j.Seconds), count, clip(terminal.Line(at), 50), j.User})
 	}
@@ -150,11 +151,6 @@ func table(rows [][]string) []string {
 		lines[r] = strings.TrimRight(lines[r], " ")
 	}
 	return lines
-}
-
-func firstLine(s string) string {
-	line, _, _ := strings.Cut(s, "\n")
-	return line
 }
 
 func clip(s string, columns int) string {

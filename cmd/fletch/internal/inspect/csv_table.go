@@ -76,10 +76,7 @@ func (t *table) add(row, names []string, columns []int) {
 }
 
 func (t *table) checkContinued(row []string) {
-	last := len(row) - 1
-	for last > 0 && row[last] == "" {
-		last--
-	}
+	last := max(filled(row)-1, 0)
 	short := last < len(row)-1
 	t.continued = t.continued || t.escaped && (t.short || short)
 	t.escaped, t.short = strings.HasSuffix(row[last], `\`), short
