@@ -183,8 +183,8 @@ func clusterStatusCommand() *cli.Command {
 				return err
 			}
 			if len(to.masters) == 0 {
-				if to.masters, err = cluster.Running(s.Dir); err != nil {
-					return err
+				if to.masters, err = cluster.Running(s.Dir); len(to.masters) == 0 {
+					return cmp.Or(err, errNoCluster) // connect would try the default directory
 				}
 			}
 			return to.withClient(c, func(ctx context.Context, cl *client.Client) error { return showStatus(ctx, c, cl, out) })
