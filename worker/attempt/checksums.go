@@ -113,14 +113,8 @@ func (r *run) compareSeal() error {
 		return nil
 	}
 	name := r.job.Program[r.stage.Root].Checkpoint.Name
-	return fault.WithClass(fault.FetchFailed, &outdatedError{checkpoint: name, fork: r.job.Program[d.Node].String()})
+	// Masters handle an outdated checkpoint like a damaged one.
+	err := fmt.Errorf("%v gave other records than in the run that wrote checkpoint %s%.0w",
+		r.job.Program[d.Node], name, plan.ErrDamaged)
+	return fault.WithClass(fault.FetchFailed, err)
 }
-
-// outdatedError says that a sealed checkpoint does not fit the rest of the job. Masters handle that like damage.
-type outdatedError struct{ checkpoint, fork string }
-
-func (e *outdatedError) Error() string {
-	return fmt.Sprintf("%s gave other records than in the run that wrote checkpoint %s", e.fork, e.checkpoint)
-}
-
-func (*outdatedError) Is(target error) bool { return target == plan.ErrDamaged }

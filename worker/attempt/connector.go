@@ -31,7 +31,7 @@ func (r *run) openConnector(sink, partition int) sinkPart {
 		}
 	}
 	if p.transfer == nil {
-		name := fmt.Sprintf("%s-%d-%d", r.spec.Name, sink, r.number)
+		name := fmt.Sprintf("%s-%d-%d", r.spec.Name, sink, r.runs)
 		p.transfer = r.job.Program[sink].In(r.job.Graph).Steps.Open(r.task, r.job.SinkID(sink), name)
 	}
 	if _, counts := p.transfer.(counting); counts {

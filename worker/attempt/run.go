@@ -24,29 +24,24 @@ import (
 	"fletch/storage"
 )
 
-// run is one run of an attempt. It reads all of the task's input.
+// run is one run of an attempt, which has one at a time. It reads all of the task's input.
 type run struct {
-	job       *Job
-	spec      Spec
-	coroutine *coro.Coroutine
-	stage     *plan.Stage
-	orders    *plan.Orders // not nil
-	task      *exec.Task
-	number    int               // among the runs of the attempt, from 1
-	current   plan.Run          // the partitions that it reads now
-	last      bool              // no others follow
-	ports     map[int]exec.Port // for the exchanges that the stage writes
-	spill     *spill.File       // nil until there is a share
-	blocks    *shuffle.Writer   // nil if the stage writes no blocks
-	parts     []sinkPart        // all that were created
-	routers   []router          // among the ports
-	since     time.Time         // when the run began to wait
-	waited    time.Duration     // for memory and a core
-	wrote     time.Duration     // how long the ports have taken
+	*attempt
+	stage   *plan.Stage
+	orders  *plan.Orders // not nil
+	task    *exec.Task
+	current plan.Run          // the partitions that it reads now
+	last    bool              // no others follow
+	ports   map[int]exec.Port // for the exchanges that the stage writes
+	spill   *spill.File       // nil until there is a share
+	blocks  *shuffle.Writer   // nil if the stage writes no blocks
+	parts   []sinkPart        // all that were created
+	routers []router          // among the ports
+	waited  time.Duration     // for memory and a core
+	wrote   time.Duration     // how long the ports have taken
 
-	checksums  plan.Checksums // of the splits or partitions that it has finished
-	latest     plan.Checksums // of the current one: first those in the pieces that it reuses, and at its end all
-	recomputes bool           // it reuses no pieces
+	checksums plan.Checksums // of the splits or partitions that it has finished
+	latest    plan.Checksums // of the current one: first those in the pieces that it reuses, and at its end all
 
 	storing     context.Context //nolint:containedctx // ends the uploads of its parts when the run is cancelled or discarded
 	stopStoring context.CancelFunc
@@ -55,7 +50,6 @@ type run struct {
 
 	notes    readnotes.Notes
 	cutLine  bool // it has failed because it read only the beginning of a line
-	found    *findings
 	inspects bool // it only looks for damaged files
 	skip     skipList
 	rejected failedList
@@ -66,20 +60,10 @@ func (a *attempt) newRun(search *exec.Failures) *run {
 	j := a.job
 	orders := cmp.Or(a.spec.Task.Orders, &plan.Orders{})
 	a.runs++
-	r := &run{
-		job:       j,
-		spec:      a.spec,
-		coroutine: a.coroutine,
-		stage:     j.Stages[a.spec.Task.Stage].Without(j.Graph, orders.Omit),
-		orders:    orders,
-		number:    a.runs,
-		since:     a.since,
-		found:     &a.found,
-	}
-	r.recomputes = a.recomputes
+	r := &run{attempt: a, stage: j.Stages[a.spec.Task.Stage].Without(j.Graph, orders.Omit), orders: orders}
 	r.storing, r.stopStoring = context.WithCancel(a.ctx)
 	r.notes.WantsUnread = j.Graph != nil && j.Graph.Copy() != nil
-	r.task = a.newTask(r, search)
+	r.task = r.newTask(search)
 	r.task.Context = readnotes.WithNotes(r.task.Context, &r.notes)
 	return r
 }
@@ -423,12 +407,9 @@ func (r *run) commitBlocks(result *plan.Result) error {
 		return err
 	}
 	result.Shuffles = shuffles
-	m, written := &result.Metrics, r.blocks.Metrics()
-	m.ShuffleBytes += written.ShuffleBytes
-	m.BytesOut += written.ShuffleBytes
-	m.SpilledBytes += written.SpilledBytes
-	m.Spills += written.Spills
-	m.SpillWaitNanos += written.SpillWaitNanos
+	written := r.blocks.Metrics()
+	written.RowsOut = 0 // the task has counted them
+	result.Metrics.Add(written)
 	return nil
 }
 

@@ -14,11 +14,11 @@ import (
 
 // newTask returns all that the operators of a run know about the world. It connects package exec with the shuffle,
 // the storage and the rest of the job. The run adds the task's memory when it has a share.
-func (a *attempt) newTask(r *run, search *exec.Failures) *exec.Task {
-	j, spec, stage := a.job, &a.spec, r.stage
+func (r *run) newTask(search *exec.Failures) *exec.Task {
+	j, spec, stage := r.job, &r.spec, r.stage
 	t := &exec.Task{
-		Context:   a.readContext(),
-		Coroutine: a.coroutine,
+		Context:   r.readContext(),
+		Coroutine: r.coroutine,
 		Log:       spec.Log,
 		Progress:  spec.Progress,
 		Search:    search,
@@ -26,7 +26,7 @@ func (a *attempt) newTask(r *run, search *exec.Failures) *exec.Task {
 		// The job's settings and services.
 		Job:          spec.job,
 		MaxLineBytes: j.MaxLineBytes,
-		MaxFailed:    a.maxFailed,
+		MaxFailed:    r.maxFailed,
 		Check:        j.Check,
 		FewParts:     j.FewParts,
 		Limits:       j.Limits,
@@ -38,7 +38,7 @@ func (a *attempt) newTask(r *run, search *exec.Failures) *exec.Task {
 		Origin:           spec.Task.Index,
 		Weight:           cmp.Or(spec.Task.Weight, 1),
 		FiltersJoin:      spec.Task.FiltersJoin,
-		Transfers:        a.job.Stages[spec.Task.Stage].AppliedTransfers(&spec.Task),
+		Transfers:        j.Stages[spec.Task.Stage].AppliedTransfers(&spec.Task),
 		RealignBytes:     j.realignBytes(stage.Root, spec.Task.SliceBytes),
 		Sampled:          stage.Sampled,
 		Rounds:           r.orders.Round,
@@ -52,7 +52,7 @@ func (a *attempt) newTask(r *run, search *exec.Failures) *exec.Task {
 		WriterStage:   func(exchange int) int { return plan.WriterStage(j.Stages, stage, exchange) },
 		KeptPartition: func(exchange int) int { return plan.KeptPartition(j.Stages, stage, exchange, r.task.Ordinal) },
 		SideInput:     r.side,
-		Shared:        &a.shared.state,
+		Shared:        &r.shared.state,
 	}
 	if spec.Task.Hi > 0 {
 		t.Origin = spec.Task.Lo
@@ -60,8 +60,8 @@ func (a *attempt) newTask(r *run, search *exec.Failures) *exec.Task {
 	if plan.IsRemote(spec.Task.Split) {
 		t.SteppedAside = spec.SteppedAside
 	}
-	if a.kept != nil {
-		t.Kept, t.Fetches = &a.kept.state, spec.fetches()
+	if r.kept != nil {
+		t.Kept, t.Fetches = &r.kept.state, spec.fetches()
 	}
 	if j.Graph != nil && j.Graph.Run != nil && j.Graph.Run.Progress != nil {
 		t.Published = j.Graph.Run.Progress.Published
