@@ -114,7 +114,7 @@ func (x *executor) start(m *api.StartAttempt) error {
 	}
 	j.running[name] = r
 	ctx := pprof.WithLabels(x.serving, pprof.Labels(stackLabel, r.label))
-	r.Running = j.attempts.Start(ctx, j.scheduler, j.id, spec, func(result plan.Result, err error) {
+	r.Running = j.attempts.Start(ctx, j.scheduler, j.Job, spec, func(result plan.Result, err error) {
 		select {
 		case x.ended <- ended{name, result, err}:
 		case <-x.serving.Done():
@@ -179,7 +179,7 @@ func (x *executor) sendEnded(m *api.AttemptEnded) {
 // stays the same, because another worker may have space.
 func (j *job) explain(err error) error {
 	if fault.IsDiskFull(err) {
-		return fmt.Errorf("%w: free space for intermediate data in %s on this worker", err, j.dir)
+		return fmt.Errorf("%w: free space for intermediate data in %s on this worker", err, j.Dir)
 	}
 	if advice := missingFile(err); advice != "" {
 		return fmt.Errorf("%w%s", err, advice)
@@ -210,7 +210,7 @@ func (x *executor) report(now time.Time) {
 	for _, r := range x.job.running {
 		rows, bytes, ticks, calls := r.Progress.Rows.Load(), r.Progress.Bytes.Load(), r.Progress.Ticks.Load(), r.Progress.Calls.Load()
 		if rows != r.reported.Rows || bytes != r.reported.Bytes || ticks != r.ticks || calls != r.calls ||
-			r.Progress.Waits.Load() || r.isStarved(now) || x.job.program.Opening() {
+			r.Progress.Waits.Load() || r.isStarved(now) || x.job.attempts.Program.Opening() {
 			report.Attempts = append(report.Attempts, &api.AttemptProgress{
 				Attempt: r.name, Rows: rows, Bytes: bytes, FileBytes: r.Progress.FileBytes.Load(), Calls: api.CallCountsOf(calls),
 			})

@@ -10,7 +10,6 @@ import (
 
 	"fletch/engine/budget"
 	"fletch/engine/coro"
-	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/auth/trust"
 	"fletch/internal/plan"
@@ -30,8 +29,6 @@ type job struct {
 	stopped   chan error         // receives the scheduler's result; capacity 1
 	producers map[int]producers  // by stage
 	running   map[string]*running
-
-	program exec.Program
 }
 
 // open prepares a job from its description.
@@ -44,30 +41,30 @@ func (x *executor) open(d *description, c *code, l limits) (*job, error) {
 	if err != nil {
 		return nil, err
 	}
-	io := max(16, 4*runtime.GOMAXPROCS(0)) + 2*d.slots // each attempt that waits for a store without a seat blocks an I/O goroutine
-	scheduler, err := coro.New(coro.Config{Runners: d.parallelism, IO: io, Grace: x.grace()})
+	slots, cores := int(d.Slots), int(d.Parallelism)
+	io := max(16, 4*runtime.GOMAXPROCS(0)) + 2*slots // each attempt that waits for a store without a seat blocks an I/O goroutine
+	scheduler, err := coro.New(coro.Config{Runners: cores, IO: io, Grace: x.grace()})
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
-	fetch := transfer.NewClient(d.id, accessOf(d.tickets, d.servers))
+	fetch := transfer.NewClient(d.Job, accessOf(d.Tickets, d.Servers))
 	store, err := shuffle.NewStore(shuffle.Config{
-		Dir: d.dir, MemoryBytes: l.shuffleBytes(), AheadBytes: l.aheadBytes(),
+		Dir: d.Dir, MemoryBytes: l.shuffleBytes(), AheadBytes: l.aheadBytes(),
 		Durable: true, Place: x.place, Find: x.find, Fetch: fetch,
 	})
 	if err != nil {
 		return nil, err
 	}
 	// A pool admits any record or side input that fits its greatest limit so far. Other jobs must not decide that. The share is applied later.
-	pool := budget.NewPool(attempt.PoolBytes(max(l.aloneBytes, l.memoryBytes)), d.parallelism, d.slots)
+	pool := budget.NewPool(attempt.PoolBytes(max(l.aloneBytes, l.memoryBytes)), cores, slots)
 	return &job{
 		description: d, fetch: fetch, scheduler: scheduler, stopped: make(chan error, 1),
 		producers: map[int]producers{}, running: map[string]*running{},
-		program: code.Program(),
 		attempts: &attempt.Job{
 			Program: code.Program().Reordered(d.stages), Graph: plan.Reordered(d.graph, d.stages), Stages: d.stages,
 			Outputs: outputs, SinkID: c.steps.SinkID, Shuffle: store, Memory: memory.NewGoAllocator(),
-			Pool: pool, TempDir: d.dir, MaxLineBytes: d.maxLineBytes,
-			MaxFailed: d.maxFailed, FewParts: d.graph.OmitEmpty, Limits: x.rates,
+			Pool: pool, TempDir: d.Dir, MaxLineBytes: int(d.MaxLineBytes),
+			MaxFailed: int(d.MaxFailedRecords), FewParts: d.graph.OmitEmpty, Limits: x.rates,
 		},
 	}, nil
 }
@@ -90,7 +87,7 @@ func (d *description) outputs() (map[int]storage.Output, error) {
 		if !n.WritesFiles() || !d.graph.Commits(i) {
 			continue
 		}
-		o, err := storage.JoinOutput(storage.OutputID(d.id, n.ID), d.graph.LocationOf(n))
+		o, err := storage.JoinOutput(storage.OutputID(d.Job, n.ID), d.graph.LocationOf(n))
 		if err != nil {
 			return nil, fmt.Errorf("%v: %w", n, err)
 		}

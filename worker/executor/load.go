@@ -20,20 +20,9 @@ import (
 
 // description is the job as the agent has described it.
 type description struct {
-	id    string
-	dir   string // for intermediate data
-	graph *plan.Graph
-	slots int
-
-	plugin       string
-	args         []string
-	stages       []plan.Stage
-	maxLineBytes int
-	maxFailed    int      // how many records may be quarantined
-	tickets      []string // for other workers; empty if the cluster has no secret
-	servers      []string // the authorities of the cluster's certificates
-	parallelism  int
-	profile      bool // record a CPU profile
+	*api.Load // without its graph and stages
+	graph     *plan.Graph
+	stages    []plan.Stage
 }
 
 // loaded is the result of loading.
@@ -54,10 +43,10 @@ func (x *executor) load(m *api.Load) error {
 	limits, l := x.limits, loaded{code: x.code}
 	go func() {
 		if l.code == nil {
-			l.code = &code{steps: &steps.Job{ID: d.id, Graph: d.graph}}
+			l.code = &code{steps: &steps.Job{ID: d.Job, Graph: d.graph}}
 		}
 		l.code = &code{steps: l.code.steps.Listed(d.graph), job: l.code.job, closeResources: l.code.closeResources}
-		if l.code.job == nil && d.plugin != "" && (len(d.stages) > 0 || m.GetPreload() || d.graph.HasConnectors() || d.graph.HasTables()) {
+		if l.code.job == nil && d.Plugin != "" && (len(d.stages) > 0 || d.Preload || d.graph.HasConnectors() || d.graph.HasTables()) {
 			l.code, l.err = d.open(x.config.Open)
 		}
 		if l.err == nil && len(d.stages) > 0 {
@@ -75,7 +64,7 @@ func (x *executor) begin(l loaded) {
 	if l.job != nil {
 		x.job, x.ticks = l.job, time.Tick(reportEvery)
 		l.job.limit(x.limits) // they may have changed during loading
-		if l.job.profile {
+		if l.job.Profile {
 			x.startProfile()
 		}
 		if l.job.graph.HasCalls() {
@@ -102,7 +91,7 @@ func (x *executor) finishLoading() {
 	}
 }
 
-// descriptionOf checks the agent's description of the job.
+// descriptionOf checks the agent's description of the job, and takes it over.
 func descriptionOf(m *api.Load) (*description, error) {
 	graph, err := m.GetGraph().Plan()
 	if err != nil {
@@ -118,16 +107,12 @@ func descriptionOf(m *api.Load) (*description, error) {
 	if err := checkStages(graph, stages); err != nil {
 		return nil, err
 	}
-	d := &description{
-		id: m.GetJob(), dir: m.GetDir(), graph: graph, slots: int(m.GetSlots()), plugin: m.GetPlugin(),
-		args: m.GetArgs(), stages: stages, maxLineBytes: int(m.GetMaxLineBytes()), parallelism: int(m.GetParallelism()),
-		maxFailed: int(m.GetMaxFailedRecords()), tickets: m.GetTickets(), servers: m.GetServers(), profile: m.GetProfile(),
-	}
-	if d.id == "" || d.dir == "" || d.slots < 1 || d.parallelism < 1 || d.maxLineBytes < 1 {
+	if m.Job == "" || m.Dir == "" || m.Slots < 1 || m.Parallelism < 1 || m.MaxLineBytes < 1 {
 		return nil, fmt.Errorf("one of these is missing: job %q, directory %q, %d slots, %d cores, %d bytes a line",
-			d.id, d.dir, d.slots, d.parallelism, d.maxLineBytes)
+			m.Job, m.Dir, m.Slots, m.Parallelism, m.MaxLineBytes)
 	}
-	return d, nil
+	m.Graph, m.Stages = nil, nil // they may be large
+	return &description{m, graph, stages}, nil
 }
 
 // checkStages checks that the stages fit the graph.
@@ -159,15 +144,6 @@ type code struct {
 	closeResources func(limit time.Duration) error
 }
 
-// open opens the plugin.
-func (d *description) open(open Opener) (*code, error) {
-	job, err := d.load(open)
-	if err != nil {
-		return nil, err
-	}
-	return &code{steps: &steps.Job{ID: d.id, Graph: d.graph, Program: job.Program()}, job: job, closeResources: job.Program().Begin()}, nil
-}
-
 // close ends the plans of connectors, and closes the job's resources in time before the process is killed.
 func (c *code) close(killed time.Time) {
 	if c.job == nil {
@@ -181,12 +157,12 @@ func (c *code) close(killed time.Time) {
 	}
 }
 
-// load opens the plugin, calls its function Job, and checks that the graph is the submitted one.
-func (d *description) load(open Opener) (*engine.Job, error) {
+// open opens the plugin, calls its function Job, and checks that the graph is the submitted one.
+func (d *description) open(open Opener) (*code, error) {
 	if err := adoptZone(d.graph.Zone); err != nil {
 		return nil, err
 	}
-	declare, err := open(d.plugin, d.args)
+	declare, err := open(d.Plugin, d.Args)
 	if err != nil {
 		return nil, err
 	}
@@ -194,11 +170,15 @@ func (d *description) load(open Opener) (*engine.Job, error) {
 	if d.graph.Submitted != 0 {
 		submitted = time.Unix(0, d.graph.Submitted)
 	}
-	job, err := engine.DeclareAt(declare, d.args, submitted)
+	job, err := engine.DeclareAt(declare, d.Args, submitted)
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, fmt.Errorf("the function Job failed on this worker, but not where the job was submitted: %w%s", err, missingFile(err)))
 	}
-	return job, job.Match(d.graph)
+	if err := job.Match(d.graph); err != nil {
+		return nil, err
+	}
+	all := &steps.Job{ID: d.Job, Graph: d.graph, Program: job.Program()}
+	return &code{steps: all, job: job, closeResources: job.Program().Begin()}, nil
 }
 
 // missingFile returns advice if the job has failed to open a file by a relative path.

@@ -111,7 +111,7 @@ func TestProgress(t *testing.T) {
 	nothing := func(*coro.Coroutine) error { return nil }
 	ended := schedulers[0].Spawn(coro.Spec{}, nothing)
 	ready := schedulers[1].Spawn(coro.Spec{}, nothing) // never, because this scheduler does not run
-	x := &executor{out: newOutbox(), job: &job{fetch: &transfer.Client{}, running: map[string]*running{
+	x := &executor{out: newOutbox(), job: &job{attempts: &attempt.Job{}, fetch: &transfer.Client{}, running: map[string]*running{
 		"a": {name: "a", Running: &attempt.Running{Coroutine: ended}}, "b": {name: "b", Running: &attempt.Running{Coroutine: ended}},
 	}}}
 	x.report(time.Now())
@@ -172,7 +172,8 @@ func TestReports(t *testing.T) {
 		r := &running{name: "a", Running: &attempt.Running{}}
 		x := &executor{
 			out: newOutbox(), orders: make(chan *api.AgentMessage), ended: make(chan ended), serving: t.Context(),
-			job: &job{fetch: &transfer.Client{}, running: map[string]*running{"a": r}}, ticks: time.Tick(reportEvery),
+			job:   &job{attempts: &attempt.Job{}, fetch: &transfer.Client{}, running: map[string]*running{"a": r}},
+			ticks: time.Tick(reportEvery),
 		}
 		go x.loop()
 		reports := 0

@@ -628,7 +628,7 @@ func TestMissingFile(t *testing.T) {
 
 // TestDiskFull checks that the error says where to free space, and that other workers may try.
 func TestDiskFull(t *testing.T) {
-	j := &job{description: &description{dir: "/somewhere"}}
+	j := &job{description: &description{Load: &api.Load{Dir: "/somewhere"}}}
 	err := j.explain(fmt.Errorf("spill: %w", syscall.ENOSPC))
 	if fault.ClassOf(err) != fault.Retryable || !strings.Contains(err.Error(), "free space for intermediate data in /somewhere") {
 		t.Errorf("a full disk is %v of class %v", err, fault.ClassOf(err))

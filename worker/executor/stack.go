@@ -15,7 +15,7 @@ const stackLabel = "attempt"
 
 // labelOf returns the value of stackLabel for a new attempt. A CPU profile grows with the number of values, so a job that records one reuses them.
 func (j *job) labelOf(attempt string) string {
-	if !j.profile {
+	if !j.Profile {
 		return attempt
 	}
 	used := map[string]bool{}
