@@ -160,22 +160,20 @@ func (s session) close() {
 	}
 }
 
+// rows starts a query. If that fails, reading the rows returns the error.
+func (s session) rows(ctx context.Context, sql string, args ...any) pgx.Rows {
+	rows, _ := s.Query(ctx, sql, args...) //nolint:errcheck // pgx repeats it in rows.Err
+	return rows
+}
+
 // list returns the first column of a query's rows.
 func list[V any](ctx context.Context, s session, sql string, args ...any) ([]V, error) {
-	rows, err := s.Query(ctx, sql, args...)
-	if err != nil {
-		return nil, err
-	}
-	return pgx.CollectRows(rows, pgx.RowTo[V])
+	return pgx.CollectRows(s.rows(ctx, sql, args...), pgx.RowTo[V])
 }
 
 // structs returns the rows of a query, which has a column for each field of V.
 func structs[V any](ctx context.Context, s session, sql string, args ...any) ([]V, error) {
-	rows, err := s.Query(ctx, sql, args...)
-	if err != nil {
-		return nil, err
-	}
-	return pgx.CollectRows(rows, pgx.RowToStructByPos[V])
+	return pgx.CollectRows(s.rows(ctx, sql, args...), pgx.RowToStructByPos[V])
 }
 
 func quote(name string) string { return pgx.Identifier{name}.Sanitize() }

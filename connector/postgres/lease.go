@@ -122,12 +122,9 @@ func (s *sink) renew(ctx context.Context, id string, lease connector.Lease) erro
 
 // findAbandoned returns the user's staging tables whose jobs seem to be dead, except that of the given job.
 func findAbandoned(ctx context.Context, tx session, id string) (names []string, err error) {
-	rows, err := tx.Query(ctx, `
+	rows := tx.rows(ctx, `
 		SELECT relname::text, coalesce(obj_description(oid, 'pg_class'), ''), now() FROM pg_class
 		WHERE starts_with(relname, $1) AND relname <> $2 AND relkind = 'r' AND pg_get_userbyid(relowner) = current_user`, stagingPrefix, stagingName(id))
-	if err != nil {
-		return nil, err
-	}
 	var name, comment string
 	var now time.Time
 	_, err = pgx.ForEachRow(rows, []any{&name, &comment, &now}, func() error {

@@ -82,11 +82,7 @@ func (sel *selection) statement(condition string) string {
 // may store another value.
 func (sel *selection) scan(ctx context.Context, in session, condition string, written []reflect.Type, record any, emit func() error) error {
 	ctx, cancel := context.WithCancel(ctx)
-	rows, err := in.Query(ctx, sel.statement(condition), slices.Concat([]any{pgx.QueryResultFormats{pgx.BinaryFormatCode}}, sel.args)...)
-	if err != nil {
-		cancel()
-		return err
-	}
+	rows := in.rows(ctx, sel.statement(condition), slices.Concat([]any{pgx.QueryResultFormats{pgx.BinaryFormatCode}}, sel.args)...)
 	defer rows.Close()
 	defer cancel() // first, or Close would read all remaining rows
 	values := valuesOf(record, sel.columns)

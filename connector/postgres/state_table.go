@@ -87,7 +87,7 @@ func findState(ctx context.Context, tx session, to table, wasEmpty bool) (state,
 //
 // Even a query runs code of a table's owner. So the owner must be one who can act as the user anyway, or put a trigger on the target.
 func listStates(ctx context.Context, tx session, to table) (tables []stateTable, err error) {
-	rows, err := tx.Query(ctx, `
+	rows := tx.rows(ctx, `
 		SELECT format('%I.%I', nspname, c.relname), obj_description(c.oid, 'pg_class') IS NOT DISTINCT FROM $2 AS named,
 			starts_with(c.relname, `+stateStem+`), pg_has_role(c.relowner, 'USAGE'), t.relowner::regrole::text,
 			(pg_has_role(c.relowner, current_user, 'MEMBER') OR pg_has_role(c.relowner, t.relowner, 'MEMBER'))
@@ -96,9 +96,6 @@ func listStates(ctx context.Context, tx session, to table) (tables []stateTable,
 		FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace, pg_class t
 		WHERE t.oid = $1 AND starts_with(c.relname, '`+statePrefix+`') AND c.relkind = 'r' AND c.relpersistence <> 't'
 		ORDER BY named DESC, 1`, to.oid, stateComment+to.name)
-	if err != nil {
-		return nil, err
-	}
 	var (
 		t       stateTable
 		created bool
