@@ -8,6 +8,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/jackc/pgx/v5"
 )
 
 // field is a field of a record.
@@ -46,13 +48,14 @@ func appendFields(fields []field, t reflect.Type, path []int) []field {
 	return fields
 }
 
-// column is a column of the database, and the field that holds it.
+// column is a column of the database, and the field that holds it. Only bind sets typ, field and codec.
 type column struct {
-	name    string
-	typ     *dataType
-	field   field
-	codec   codec
-	notNull bool // the server would refuse a NULL; only set in a target
+	name     string
+	declared typeID
+	notNull  bool // the server would refuse a NULL; only set in a target
+	typ      *dataType
+	field    field
+	codec    codec
 }
 
 // write appends a value after its length.
@@ -80,64 +83,71 @@ func (c *column) fail(err error) error {
 	return refuse("column %q (%s, as %v): %w", c.name, c.typ.name, c.field.typ, err)
 }
 
-// heading has the names and types of all columns of a table or a query.
-type heading struct {
-	names []string
-	types []typeID
-}
-
-// describe returns the heading of an item of a FROM clause. It needs no privileges.
-func describe(ctx context.Context, s session, from string) (h heading, err error) {
+// describe returns the columns of an item of a FROM clause. It needs no privileges.
+func describe(ctx context.Context, s session, from string) (columns []column, _ error) {
 	statement, err := s.PgConn().Prepare(ctx, "", "SELECT * FROM "+from, nil)
 	if err != nil {
-		return h, err
+		return nil, err
 	}
 	for _, f := range statement.Fields {
-		h.names, h.types = append(h.names, f.Name), append(h.types, typeID{f.DataTypeOID, f.TypeModifier})
-	}
-	return h, nil
-}
-
-// bind finds the column of each field, and checks that values can move between them in the given direction.
-func (h heading) bind(ctx context.Context, s session, fields []field, d direction) ([]column, error) {
-	columns, types := make([]column, len(fields)), map[typeID]*dataType{}
-	for i, f := range fields {
-		at, err := find(h.names, f.name)
-		if err != nil {
-			return nil, fmt.Errorf(`%w; give the field a tag such as fletch:"name", or fletch:"-" to leave it out`, err)
-		}
-		name, id := h.names[at], h.types[at]
-		if slices.Contains(namesOf(columns[:i]), name) {
-			return nil, refuse("column %q has two fields", name)
-		}
-		if types[id] == nil {
-			if types[id], err = lookUpType(ctx, s, id); err != nil {
-				return nil, err
-			}
-		}
-		c, ok := codecOf(types[id], f.typ, d)
-		if !ok {
-			return nil, refuse("column %q has the type %s, which does not match %v: use %s", name, types[id].name, f.typ, types[id].advice())
-		}
-		columns[i] = column{name: name, typ: types[id], field: f, codec: c}
+		columns = append(columns, column{name: f.Name, declared: typeID{f.DataTypeOID, f.TypeModifier}})
 	}
 	return columns, nil
 }
 
-// find returns the position of a column's name. An exact match beats one in another case.
-func find(names []string, name string) (int, error) {
+// listColumns returns the columns of a relation. Its OID and the columns' notNull are expressions, which may use $1.
+func listColumns(ctx context.Context, s session, relation, notNull string, arg uint32) ([]column, error) {
+	rows := s.rows(ctx, `
+		SELECT attname::text, atttypid, atttypmod, `+notNull+`
+		FROM pg_attribute WHERE attrelid = `+relation+` AND attnum > 0 AND NOT attisdropped ORDER BY attnum`, arg)
+	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (c column, err error) {
+		err = row.Scan(&c.name, &c.declared.oid, &c.declared.modifier, &c.notNull)
+		return c, err
+	})
+}
+
+// bind returns the column of each field, and checks that values can move between them in the given direction.
+func bind(ctx context.Context, s session, all []column, fields []field, d direction) (bound []column, _ error) {
+	types := map[typeID]*dataType{}
+	for _, f := range fields {
+		c, err := find(all, f.name)
+		if err != nil {
+			return nil, fmt.Errorf(`%w; give the field a tag such as fletch:"name", or fletch:"-" to leave it out`, err)
+		}
+		if slices.Contains(namesOf(bound), c.name) {
+			return nil, refuse("column %q has two fields", c.name)
+		}
+		if types[c.declared] == nil {
+			if types[c.declared], err = lookUpType(ctx, s, c.declared); err != nil {
+				return nil, err
+			}
+		}
+		c.typ, c.field = types[c.declared], f
+		var ok bool
+		if c.codec, ok = codecOf(c.typ, f.typ, d); !ok {
+			return nil, refuse("column %q has the type %s, which does not match %v: use %s",
+				c.name, c.typ.name, f.typ, c.typ.advice())
+		}
+		bound = append(bound, c)
+	}
+	return bound, nil
+}
+
+// find returns the column with a name. An exact match beats one in another case.
+func find(columns []column, name string) (column, error) {
+	names := namesOf(columns)
 	if at := slices.Index(names, name); at >= 0 {
-		return at, nil
+		return columns[at], nil
 	}
 	matches := func(other string) bool { return strings.EqualFold(name, other) }
 	at := slices.IndexFunc(names, matches)
 	switch {
 	case at < 0:
-		return 0, refuse("there is no column %q among %q", name, names)
+		return column{}, refuse("there is no column %q among %q", name, names)
 	case slices.ContainsFunc(names[at+1:], matches):
-		return 0, refuse("several columns among %q are %q in another case", names, name)
+		return column{}, refuse("several columns among %q are %q in another case", names, name)
 	}
-	return at, nil
+	return columns[at], nil
 }
 
 func namesOf(columns []column) []string {

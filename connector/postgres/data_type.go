@@ -78,16 +78,10 @@ func lookUpType(ctx context.Context, s session, id typeID) (*dataType, error) {
 }
 
 func lookUpFields(ctx context.Context, s session, oid uint32) ([]*dataType, error) {
-	type attribute struct {
-		Type     uint32
-		Modifier int32
-	}
-	ids, err := structs[attribute](ctx, s, `
-		SELECT atttypid, atttypmod FROM pg_type t JOIN pg_attribute ON attrelid = typrelid
-		WHERE t.oid = $1 AND attnum > 0 AND NOT attisdropped ORDER BY attnum`, oid)
-	fields := make([]*dataType, len(ids))
-	for i := 0; i < len(ids) && err == nil; i++ {
-		fields[i], err = lookUpType(ctx, s, typeID{ids[i].Type, ids[i].Modifier})
+	columns, err := listColumns(ctx, s, "(SELECT typrelid FROM pg_type WHERE oid = $1)", "false", oid)
+	fields := make([]*dataType, len(columns))
+	for i := 0; i < len(columns) && err == nil; i++ {
+		fields[i], err = lookUpType(ctx, s, columns[i].declared)
 	}
 	return fields, err
 }

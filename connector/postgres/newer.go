@@ -14,11 +14,11 @@ type newer struct {
 }
 
 func (t *target) findNewer(ctx context.Context, tx session, name string) (*newer, error) {
-	at, err := find(namesOf(t.columns), name)
+	c, err := find(t.columns, name)
 	if err != nil {
 		return nil, fmt.Errorf("the record needs a field for the column of KeepNewer: %w", err)
 	}
-	n := &newer{column: t.columns[at]}
+	n := &newer{column: c}
 	if slices.Contains(t.keys, n.name) {
 		return nil, refuse("column %q of KeepNewer is part of the key: name one that tells the versions of a row apart", n.name)
 	}

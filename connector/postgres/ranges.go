@@ -114,11 +114,11 @@ func (sel *selection) checkRepeatable(ctx context.Context, holder session) error
 
 // columnRanges divides rows at the quantiles of a sample. Equal values are in one range.
 func (sel *selection) columnRanges(ctx context.Context, holder session, name string, connections int) ([]string, error) {
-	at, err := find(sel.heading.names, name)
+	by, err := find(sel.all, name)
 	if err != nil {
 		return nil, fmt.Errorf("SplitBy: %w", err)
 	}
-	column, n := quote(sel.heading.names[at]), int(min(max(float64(connections), sel.bytes()/maxColumnRangeBytes), maxRanges))
+	column, n := quote(by.name), int(min(max(float64(connections), sel.bytes()/maxColumnRangeBytes), maxRanges))
 	var bounds []string
 	var nulls bool
 	err = holder.QueryRow(ctx, fmt.Sprintf(`

@@ -44,16 +44,16 @@ func (s stamp) sql() string {
 }
 
 // bindRunColumn finds the column of RunColumn. A limit on its length would fail only in the commit.
-func (t *target) bindRunColumn(h heading, name string) error {
-	at, err := find(h.names, name)
+func (t *target) bindRunColumn(all []column, name string) error {
+	c, err := find(all, name)
 	if err != nil {
 		return fmt.Errorf("the table needs a text column for RunColumn: %w", err)
 	}
-	t.runColumn = h.names[at]
+	t.runColumn = c.name
 	if slices.Contains(namesOf(t.columns), t.runColumn) {
 		return refuse(`the commit sets column %q of RunColumn: remove its field, or tag it fletch:"-"`, t.runColumn)
 	}
-	if id := h.types[at]; id.oid != pgtype.TextOID && id != (typeID{pgtype.VarcharOID, -1}) {
+	if c.declared.oid != pgtype.TextOID && c.declared != (typeID{pgtype.VarcharOID, -1}) {
 		return refuse("column %q of RunColumn needs the type text", t.runColumn)
 	}
 	return nil

@@ -15,9 +15,9 @@ import (
 // selection is a source whose names and types have been resolved.
 type selection struct {
 	table   table // zero for a query
-	heading heading
-	columns []column
-	from    string // the clauses FROM and WHERE
+	all     []column
+	columns []column // those that have fields
+	from    string   // the clauses FROM and WHERE
 	args    []any
 	size    struct { // as the server estimates it
 		Rows  float64 `json:"Plan Rows"`
@@ -37,10 +37,10 @@ func (s *source) prepare(ctx context.Context, in session) (sel *selection, err e
 		item = sel.table.name
 	}
 	sel.from = " FROM " + item + " WHERE (\n" + cmp.Or(s.condition, "true") + "\n)"
-	if sel.heading, err = describe(ctx, in, item); err != nil {
+	if sel.all, err = describe(ctx, in, item); err != nil {
 		return nil, err
 	}
-	if sel.columns, err = sel.heading.bind(ctx, in, s.fields, reading); err != nil {
+	if sel.columns, err = bind(ctx, in, sel.all, s.fields, reading); err != nil {
 		return nil, err
 	}
 	if s.query == "" {

@@ -38,15 +38,14 @@ func (s *sink) findTarget(ctx context.Context, tx session, d direction) (to *tar
 	if err := to.bind(ctx, tx, s.fields, s.runColumn, d); err != nil || s.keys == nil {
 		return to, err
 	}
-	names := namesOf(to.columns)
 	for _, key := range s.keys {
-		at, err := find(names, key)
+		c, err := find(to.columns, key)
 		if err != nil {
 			return nil, fmt.Errorf("the record needs a field for each column of the key: %w", err)
 		}
-		to.keys = append(to.keys, names[at])
+		to.keys = append(to.keys, c.name)
 	}
-	to.updated = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(to.keys, name) })
+	to.updated = slices.DeleteFunc(namesOf(to.columns), func(name string) bool { return slices.Contains(to.keys, name) })
 	if s.newer != "" {
 		to.newer, err = to.findNewer(ctx, tx, s.newer)
 	}
@@ -55,34 +54,16 @@ func (s *sink) findTarget(ctx context.Context, tx session, d direction) (to *tar
 
 // bind finds the columns of the fields. A trigger before INSERT, for each row, or a rule may replace a NULL, and then the server decides.
 func (t *target) bind(ctx context.Context, tx session, fields []field, runColumn string, d direction) error {
-	type attribute struct {
-		Name     string
-		Type     uint32
-		Modifier int32
-		NotNull  bool
-	}
-	attributes, err := structs[attribute](ctx, tx, `
-		SELECT attname::text, atttypid, atttypmod, attnotnull
-			AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid IN (`+t.members()+`) AND tgtype & 7 = 7)
-			AND NOT EXISTS (SELECT FROM pg_rewrite WHERE ev_class = $1)
-		FROM pg_attribute WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped ORDER BY attnum`, t.oid)
+	all, err := listColumns(ctx, tx, "$1", `attnotnull
+		AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid IN (`+t.members()+`) AND tgtype & 7 = 7)
+		AND NOT EXISTS (SELECT FROM pg_rewrite WHERE ev_class = $1)`, t.oid)
 	if err != nil {
 		return err
 	}
-	var h heading
-	notNull := map[string]bool{}
-	for _, a := range attributes {
-		h.names, h.types = append(h.names, a.Name), append(h.types, typeID{a.Type, a.Modifier})
-		notNull[a.Name] = a.NotNull
-	}
-	t.columns, err = h.bind(ctx, tx, fields, d)
-	for i := range t.columns {
-		t.columns[i].notNull = notNull[t.columns[i].name]
-	}
-	if err != nil || runColumn == "" {
+	if t.columns, err = bind(ctx, tx, all, fields, d); err != nil || runColumn == "" {
 		return err
 	}
-	return t.bindRunColumn(h, runColumn)
+	return t.bindRunColumn(all, runColumn)
 }
 
 // checkColumns checks the privileges on the columns, and that those without a field can do without a value.
