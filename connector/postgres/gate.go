@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -81,7 +80,7 @@ func mayPass(err error) bool {
 // wait tries until its patience ends. The time in which other readers work does not count, because their ends make room.
 func (g *gate) wait(ctx context.Context, config *pgx.ConnConfig, snap snapshot, writers int) (session, error) {
 	began := time.Now()
-	defer keepAlive(ctx)()
+	defer background(ctx, keepAlive)()
 	select {
 	case g.turn <- struct{}{}:
 		defer func() { <-g.turn }()
@@ -102,18 +101,10 @@ func (g *gate) wait(ctx context.Context, config *pgx.ConnConfig, snap snapshot, 
 	}
 }
 
-// keepAlive keeps a waiting task from counting as stuck, until stop is called. If the readers that it waits for are stuck, they are stopped.
-func keepAlive(ctx context.Context) (stop func()) {
-	ctx, cancel := context.WithCancel(ctx)
-	var reporting sync.WaitGroup
-	reporting.Go(func() {
-		for sleep(ctx, time.Second) == nil {
-			connector.Alive(ctx)
-		}
-	})
-	return func() {
-		cancel()
-		reporting.Wait()
+// keepAlive keeps a waiting task from counting as stuck. If the readers that it waits for are stuck, they are stopped.
+func keepAlive(ctx context.Context) {
+	for sleep(ctx, time.Second) == nil {
+		connector.Alive(ctx)
 	}
 }
 

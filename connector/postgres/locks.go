@@ -3,7 +3,6 @@ package postgres
 import (
 	"context"
 	"fmt"
-	"sync"
 	"time"
 
 	"fletch/connector"
@@ -25,13 +24,6 @@ type blocker struct {
 	details     string // as far as the user may see them
 }
 
-func (b *blocker) String() string {
-	if b.pid == 0 {
-		return "a prepared transaction (see pg_prepared_xacts)"
-	}
-	return fmt.Sprintf("session %d (%s)", b.pid, b.details)
-}
-
 // lasts reports whether the blocker is still in the same transaction.
 func (b *blocker) lasts(ctx context.Context, in session) (is bool, err error) {
 	err = in.QueryRow(ctx, "SELECT EXISTS (SELECT FROM pg_locks WHERE pid = $1 AND virtualxid = $2 AND granted)", b.pid, b.transaction).Scan(&is)
@@ -45,10 +37,13 @@ type lockError struct {
 }
 
 func (e *lockError) Error() string {
-	if e.by == nil {
+	switch {
+	case e.by == nil:
 		return "waiting for a lock of another session"
+	case e.by.pid == 0:
+		return "waiting for a lock of a prepared transaction (see pg_prepared_xacts)"
 	}
-	return fmt.Sprintf("waiting for a lock of %v", e.by)
+	return fmt.Sprintf("waiting for a lock of session %d (%s)", e.by.pid, e.by.details)
 }
 
 func (e *lockError) Unwrap() error { return e.cause }
@@ -62,41 +57,33 @@ func briefly(ctx context.Context, url string, tx session, f func() error) error 
 	if err != nil {
 		return err
 	}
-	stop := watch(ctx, url, pid)
+	var by *blocker
+	stop := background(ctx, func(ctx context.Context) { by = watch(ctx, url, pid) })
 	err = f()
-	if by := stop(); code(err) == codeLockTimeout {
+	stop()
+	if code(err) == codeLockTimeout {
 		return connector.RolledBack(&lockError{by, err})
 	}
 	return err
 }
 
-// watch looks for the blockers of a session until stop is called, which returns the latest one, or nil. It does not connect for a quick step.
-func watch(ctx context.Context, url string, pid int32) (stop func() *blocker) {
-	ctx, cancel := context.WithCancel(ctx)
-	var latest *blocker
-	var watching sync.WaitGroup
-	watching.Go(func() {
-		if sleep(ctx, watchInterval) != nil {
-			return
+// watch returns the latest blocker that a session has had when ctx ends, or nil. It does not connect for a quick step.
+func watch(ctx context.Context, url string, pid int32) (latest *blocker) {
+	if sleep(ctx, watchInterval) != nil {
+		return nil
+	}
+	watcher, err := begin(ctx, url, 0, "")
+	if err != nil {
+		return nil
+	}
+	defer watcher.close()
+	for {
+		if b, err := findBlocker(ctx, watcher, pid); err == nil {
+			latest = b
 		}
-		watcher, err := begin(ctx, url, 0, "")
-		if err != nil {
-			return
+		if watcher.IsClosed() || sleep(ctx, watchInterval) != nil {
+			return latest
 		}
-		defer watcher.close()
-		for {
-			if b, err := findBlocker(ctx, watcher, pid); err == nil {
-				latest = b
-			}
-			if watcher.IsClosed() || sleep(ctx, watchInterval) != nil {
-				return
-			}
-		}
-	})
-	return func() *blocker {
-		cancel()
-		watching.Wait()
-		return latest
 	}
 }
 
