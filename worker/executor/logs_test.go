@@ -111,9 +111,10 @@ func TestProgress(t *testing.T) {
 	nothing := func(*coro.Coroutine) error { return nil }
 	ended := schedulers[0].Spawn(coro.Spec{}, nothing)
 	ready := schedulers[1].Spawn(coro.Spec{}, nothing) // never, because this scheduler does not run
-	x := &executor{out: newOutbox(), job: &job{attempts: &attempt.Job{}, fetch: &transfer.Client{}, running: map[string]*running{
+	x := &executor{out: newOutbox(), job: &job{fetch: &transfer.Client{}, running: map[string]*running{
 		"a": {name: "a", Running: &attempt.Running{Coroutine: ended}}, "b": {name: "b", Running: &attempt.Running{Coroutine: ended}},
 	}}}
+	x.job.attempts = &attempt.Job{}
 	x.report(time.Now())
 	if m := x.out.queue.Take(); m != nil {
 		t.Errorf("nothing has changed, but the report is %v", m)
