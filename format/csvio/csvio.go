@@ -79,5 +79,12 @@ func newSink(typ reflect.Type, dir string, options []sink.Option) form.Sink {
 	if err == nil {
 		_, out.Err = newRowEncoder(sink.Columns(codec.Schema(), options...))
 	}
+	if out.Err == nil && out.Location.Members != nil { // as in the header, which different types may share
+		l, _ := layoutOf(sink.Columns(codec.Schema(), options...)) //nolint:errcheck // the encoder has the same
+		out.Location.Members = nil
+		for _, cell := range l.cells {
+			out.Location.Members = append(out.Location.Members, cell.name+":")
+		}
+	}
 	return sink.Apply(out, options...)
 }

@@ -497,3 +497,17 @@ func TestAppendRefusesColumnsCommittedMeanwhile(t *testing.T) {
 		l.says(appendWhileOtherCommits[retyped](l), "error", `it changes "Cents" from integer`)
 	}
 }
+
+// A pair has the same header as the flat struct with which a compaction reads it.
+func TestAppendPairsToCompactedCSV(t *testing.T) {
+	type flat struct {
+		Key       string `fletch:"key"`
+		ID, Cents int64
+	}
+	t.Chdir(t.TempDir())
+	l, pair := lake{t, "csv"}, engine.KV[string, wide]{Key: "a", Value: wide{1, 5}}
+	l.says(appendRows(l, "lake", pair))
+	l.says(copyAs[flat](l, "lake", "lake"))
+	l.says(appendRows(l, "lake", pair))
+	l.says(appendRows(l, "lake", flat{}))
+}
