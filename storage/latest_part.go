@@ -73,8 +73,8 @@ func openForeignPart(ctx context.Context, loc plan.Location, m manifest.Manifest
 	}
 	files, err := unnamedFiles(ctx, loc, m)
 	for _, f := range slices.Backward(files) {
-		name := strings.TrimPrefix(withoutOptions(f.Name), dir+"/")
-		if form := foreignNames[format]; f.Size == 0 || form == nil || !form.MatchString(path.Base(name)) {
+		name, isBelow := strings.CutPrefix(withoutOptions(f.Name), dir+"/") // a new output's name may pass for a glob
+		if form := foreignNames[format]; !isBelow || f.Size == 0 || form == nil || !form.MatchString(path.Base(name)) {
 			continue
 		}
 		file, err := Open(ctx, f.Name)

@@ -511,3 +511,10 @@ func TestAppendPairsToCompactedCSV(t *testing.T) {
 	l.says(appendRows(l, "lake", pair))
 	l.says(appendRows(l, "lake", flat{}))
 }
+
+func TestNewOutputIsNoGlob(t *testing.T) {
+	t.Chdir(t.TempDir())
+	l := lake{t, "csv"}
+	l.says(appendRows(l, "lake1", wide{1, 5}))
+	l.says(appendRows(l, "lake[1]", renamed{}))
+}
