@@ -77,7 +77,7 @@ func openForeignPart(ctx context.Context, loc plan.Location, m manifest.Manifest
 		if form := foreignNames[format]; !isBelow || f.Size == 0 || form == nil || !form.MatchString(path.Base(name)) {
 			continue
 		}
-		file, err := Open(ctx, f.Name)
+		file, err := open(ctx, f.all()) // its stamp has the options of a store
 		if err != nil {
 			return nil, err
 		}

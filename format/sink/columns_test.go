@@ -518,3 +518,17 @@ func TestNewOutputIsNoGlob(t *testing.T) {
 	l.says(appendRows(l, "lake1", wide{1, 5}))
 	l.says(appendRows(l, "lake[1]", renamed{}))
 }
+
+func TestForeignFileIsOpenedWithTheOptionsOfTheOutput(t *testing.T) {
+	l, stores := lake{t, "csv"}, map[string]*objecttest.Memory{"": {}, "own": {}}
+	scheme := "options" + filepath.Base(filepath.Dir(t.TempDir()))[len(t.Name()):]
+	object.Register(scheme, func(_ context.Context, _ string, options url.Values) (object.Client, error) {
+		return stores[options.Get("endpoint")], nil
+	}, "endpoint")
+	if _, err := stores["own"].Put(t.Context(), "d/lake/a.csv", []byte("ID,Cents\n1,5\n"), object.Condition{}); err != nil {
+		t.Fatal(err)
+	}
+	dir := scheme + "://b/d/lake?endpoint=own"
+	l.says(appendRows(l, dir, renamed{}), "error", `it adds "Amount"; it lacks "Cents":`)
+	l.says(appendRows(l, dir, wide{}))
+}
