@@ -67,7 +67,7 @@ func checkCompatible(path string, loc plan.Location) error {
 	if err != nil {
 		return err
 	}
-	return ledger.CheckCompatible(m, path, loc)
+	return ledger.CheckCompatible(m, path, loc, sizesIn(path))
 }
 
 // probeSwap tries the operations of swap on scratch directories. The kernel lets users link only the files that they own or may
@@ -209,7 +209,7 @@ func (o *dirOutput) checkSwappable(previous vfs.File, needsLocks bool) error {
 func (o *dirOutput) extend(
 	old vfs.File, ready string, m manifest.Manifest, removal *plan.Removal,
 ) (first int, quarantine []plan.Part, err error) {
-	if err := ledger.CheckCompatible(m, o.path, o.loc); err != nil { // the format may have changed since the job began
+	if err := ledger.CheckCompatible(m, o.path, o.loc, sizesIn(o.path)); err != nil { // it may have changed since the job began
 		return 0, nil, err
 	}
 	if err := linkAll(old.StablePath(), ready, nil); err != nil {

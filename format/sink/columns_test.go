@@ -532,3 +532,31 @@ func TestForeignFileIsOpenedWithTheOptionsOfTheOutput(t *testing.T) {
 	l.says(appendRows(l, dir, renamed{}), "error", `it adds "Amount"; it lacks "Cents":`)
 	l.says(appendRows(l, dir, wide{}))
 }
+
+func TestAppendAfterThePartWithANewColumnWasDeleted(t *testing.T) {
+	store := &objecttest.Memory{}
+	scheme := "undo" + filepath.Base(filepath.Dir(t.TempDir()))[len(t.Name()):]
+	object.Register(scheme, func(context.Context, string, url.Values) (object.Client, error) { return store, nil })
+	eachFormat(t, func(l lake) {
+		for dir, deleteLatest := range map[string]func() error{
+			"lake": func() error { return os.Remove(slices.Max(l.parts())) },
+			scheme + "://b/d/" + l.format: func() error {
+				page, err := store.List(l.Context(), "d/"+l.format+"/part-", object.Cursor{})
+				if err != nil {
+					return err
+				}
+				added := slices.MaxFunc(page.Objects, func(a, b object.Object) int { return cmp.Compare(a.Key, b.Key) })
+				return store.Delete(l.Context(), added.Key)
+			},
+		} {
+			l.says(appendRows(l, dir, narrow{1}))
+			l.says(appendRows(l, dir, either{ID: 2}))
+			l.says(appendRows(l, dir, narrow{3}), "error", `it lacks "Cents":`)
+			if err := deleteLatest(); err != nil {
+				l.Fatal(err)
+			}
+			l.says(appendRows(l, dir, narrow{3}))
+			l.says(copyAs[narrow](l, dir, dir))
+		}
+	})
+}

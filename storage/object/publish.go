@@ -288,5 +288,5 @@ func (o *output) unchanged(ctx context.Context, m manifest.Manifest, version str
 		err = cmp.Or(err, manifest.ErrQuarantined)
 	}
 	// Reserve may have seen an earlier manifest.
-	return there, cmp.Or(err, ledger.CheckCompatible(m, o.name.String(), o.loc))
+	return there, cmp.Or(err, ledger.CheckCompatible(m, o.name.String(), o.loc, o.sizes(ctx, there.contents)))
 }

@@ -56,7 +56,10 @@ func (o *output) Reserve(shared bool) error {
 				func() error {
 					m, version, err := o.vacant(ctx)
 					mine.Previous = version
-					return cmp.Or(err, ledger.CheckCompatible(m, o.name.String(), o.loc))
+					return cmp.Or(err, ledger.CheckCompatible(m, o.name.String(), o.loc, func(name string) (int64, bool, error) {
+						is, err := o.client.Stat(ctx, o.key(name))
+						return is.Size, err == nil, Ignore(err, ErrNotFound)
+					}))
 				},
 				func() error { return o.wrap(o.checkPermissions(ctx)) })
 			return nil

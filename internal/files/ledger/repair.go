@@ -122,8 +122,8 @@ func (c *Commit) CheckPartitions(ctx context.Context, files []plan.Written) erro
 // CheckCompatible refuses parts that could not be read together with those of a manifest. A rebuild may write any,
 // because it keeps no earlier one. The tasks of a redo compare its columns, because the manifest may show those that
 // it replaces.
-func CheckCompatible(m manifest.Manifest, path string, loc plan.Location) error {
-	mismatch := cmp.Or(m.CheckCompatible(path, loc), m.CheckColumns(loc))
+func CheckCompatible(m manifest.Manifest, path string, loc plan.Location, sizes manifest.Sizes) error {
+	mismatch := cmp.Or(m.CheckCompatible(path, loc), m.CheckColumns(loc, sizes))
 	if mismatch == nil {
 		return nil
 	}

@@ -12,7 +12,7 @@ import (
 // CheckColumns refuses an append that lacks or retypes some of the Members, or has other columns in its
 // directories than the last part. The commit checks that too, because another job may have changed the output since
 // the tasks have looked at it.
-func (m Manifest) CheckColumns(loc plan.Location) error {
+func (m Manifest) CheckColumns(loc plan.Location, sizes Sizes) error {
 	if loc.Mode != plan.Append || len(m.Parts) == 0 {
 		return nil
 	}
@@ -31,6 +31,9 @@ func (m Manifest) CheckColumns(loc plan.Location) error {
 			changes.Retype(name, stored[name], now)
 		}
 	}
+	if changes.String() != "" && m.lostLatest(sizes) {
+		changes = columns.CompareDirectories(last, loc.By) // the members may have gone with that part
+	}
 	return changes.Refuse(loc, last)
 }
 
@@ -45,4 +48,15 @@ func kindsOf(members []string) map[string]string {
 		kinds[name] = kind
 	}
 	return kinds
+}
+
+// lostLatest reports whether the latest part with rows is known to have been deleted.
+func (m Manifest) lostLatest(sizes Sizes) bool {
+	for _, p := range slices.Backward(m.Parts) {
+		if p.Rows > 0 {
+			_, exists, err := sizes(p.Name)
+			return !exists && err == nil
+		}
+	}
+	return true
 }
