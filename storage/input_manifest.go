@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"fletch/internal/files/fileref"
 	"fletch/internal/files/ledger"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
@@ -68,8 +69,11 @@ func isEmptyOutput(ctx context.Context, dir string) bool {
 }
 
 // IsOwnPart reports whether a file is known to be a part of an output that Fletch has written. It is not an API.
-func IsOwnPart(ctx context.Context, name string) bool {
-	name, options := plan.SplitOptions(name)
+func IsOwnPart(ctx context.Context, r plan.FileRange) bool {
+	name, options := plan.SplitOptions(r.Path)
+	if listed, _ := fileref.ParseStamp(r.Stamp); schemeOf(name) != "" && strings.Contains(listed, "=") { // an object has them there
+		name, options = r.Path, "?"+listed
+	}
 	if _, _, isPart := manifest.PartNumber(path.Base(name)); !isPart {
 		return false
 	}

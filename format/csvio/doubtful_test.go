@@ -1,7 +1,10 @@
 package csvio_test
 
 import (
+	"context"
+	"net/url"
 	"os"
+	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
@@ -13,6 +16,8 @@ import (
 	"fletch/format/sink"
 	"fletch/format/source"
 	"fletch/local"
+	"fletch/storage/object"
+	"fletch/storage/object/objecttest"
 )
 
 // pair has only strings, so no field fails to decode.
@@ -111,14 +116,21 @@ func TestOwnOutputIsNotDoubted(t *testing.T) {
 	type row struct{ A, B, C, Day string }
 	want := []row{{"A", "B", "C", "1"}, {"1", `x,C:\\dir`, "", "1"}, {strings.Repeat("1,2,3\n", 10), "", "", "1"}}
 	t.Chdir(t.TempDir())
-	job := engine.NewJob("write")
-	csvio.WriteWith(engine.FromSlice(job, want), "out", sink.By("Day"))
-	if _, err := local.Run(t.Context(), job, local.Config{}); err != nil {
-		t.Fatal(err)
-	}
-	got, err := local.Collect(t.Context(), csvio.Read[row](engine.NewJob("read"), "out"))
-	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("%q, %v", got, err)
+	stores := map[string]*objecttest.Memory{"": {}, "own": {}}
+	scheme := "own" + filepath.Base(filepath.Dir(t.TempDir()))[len(t.Name()):] // a scheme can be registered only once
+	object.Register(scheme, func(_ context.Context, _ string, options url.Values) (object.Client, error) {
+		return stores[options.Get("endpoint")], nil
+	}, "endpoint")
+	for _, dir := range []string{"out", scheme + "://b/d/out?endpoint=own"} {
+		job := engine.NewJob("write")
+		csvio.WriteWith(engine.FromSlice(job, want), dir, sink.By("Day"))
+		if _, err := local.Run(t.Context(), job, local.Config{}); err != nil {
+			t.Fatal(err)
+		}
+		got, err := local.Collect(t.Context(), csvio.Read[row](engine.NewJob("read"), dir))
+		if err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: %q, %v", dir, got, err)
+		}
 	}
 }
 
