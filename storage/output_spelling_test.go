@@ -30,7 +30,10 @@ func onMemfs(t *testing.T, fold func(string) string, test func(t *testing.T, dis
 
 // publishIn writes a file into each directory, with the directory's name as its content.
 func publishIn(t *testing.T, job string, loc plan.Location, directories ...string) error {
-	loc.By = []string{"column"}
+	for directory := range strings.SplitSeq(directories[0], "/") {
+		column, _, _ := strings.Cut(directory, "=")
+		loc.By = append(loc.By, column)
+	}
 	o, err := NewOutput(job, loc)
 	must(t, err)
 	defer func() { must(t, o.Abort()) }()
