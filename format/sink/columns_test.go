@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -538,21 +539,17 @@ func TestAppendAfterThePartWithANewColumnWasDeleted(t *testing.T) {
 	scheme := "undo" + filepath.Base(filepath.Dir(t.TempDir()))[len(t.Name()):]
 	object.Register(scheme, func(context.Context, string, url.Values) (object.Client, error) { return store, nil })
 	eachFormat(t, func(l lake) {
-		for dir, deleteLatest := range map[string]func() error{
-			"lake": func() error { return os.Remove(slices.Max(l.parts())) },
-			scheme + "://b/d/" + l.format: func() error {
-				page, err := store.List(l.Context(), "d/"+l.format+"/part-", object.Cursor{})
-				if err != nil {
-					return err
-				}
-				added := slices.MaxFunc(page.Objects, func(a, b object.Object) int { return cmp.Compare(a.Key, b.Key) })
-				return store.Delete(l.Context(), added.Key)
+		for dir, deletePart := range map[string]func(name string) error{
+			"lake": func(name string) error { return os.Remove("lake/" + name) },
+			scheme + "://b/d/" + l.format: func(name string) error {
+				return store.Delete(l.Context(), "d/"+l.format+"/"+name)
 			},
 		} {
 			l.says(appendRows(l, dir, narrow{1}))
 			l.says(appendRows(l, dir, either{ID: 2}))
-			l.says(appendRows(l, dir, narrow{3}), "error", `it lacks "Cents":`)
-			if err := deleteLatest(); err != nil {
+			refusal := appendRows(l, dir, narrow{3})
+			l.says(refusal, "error", `it lacks "Cents":`)
+			if err := deletePart(regexp.MustCompile(`part-\S+`).FindString(refusal)); err != nil {
 				l.Fatal(err)
 			}
 			l.says(appendRows(l, dir, narrow{3}))
