@@ -82,7 +82,8 @@ func arrayCheck(element textCheck) textCheck {
 	}
 }
 
-var afterMidnight = regexp.MustCompile(`[1-9]\d?:|:[0.]*[1-9]`)
+// afterMidnight matches a time of day other than zero, but not the offset of a zone.
+var afterMidnight = regexp.MustCompile(`[T ](0+:[0:.]*[1-9]|0?[1-9]\d?:)`)
 
 func checkMidnight(text []byte) error {
 	if afterMidnight.Match(text) {

@@ -251,6 +251,8 @@ func TestCompositeFieldsAreNotRounded(t *testing.T) {
 	unwritable(d, "entry", `(,,,"{""(2026-01-01T12:00:00.5,)""}",)`, "field 4: field 1: the value")
 	unwritable(d, "entry", `(,,,,"{{1},{1.005}}")`, "more than 2 decimal places")
 	unwritable(d, "stay", "(,2026-01-01 00:30)", "has a time of day")
+	unwritable(d, "stay", "(,2026-01-01T10:00:00Z)", "has a time of day")
+	must(t, store(t, []cell[string]{{"(,2026-05-01T00:00:00+02:00)"}}, d.url, d.table("stay")))
 	unwritable(d, "wait", "(1 day 03:00:00,)", "more precise than the field")
 	unwritable(d, "wait", "(,00:00:01.25)", "round its seconds")
 	unwritable(d, "wait", "(,1250 ms)", "write it like")
