@@ -169,7 +169,9 @@ func (d dataset) op() *exec.Operator { return d.job.ops[d.node] }
 
 // require records a mistake of the dataset's operator unless ok.
 func (d dataset) require(ok bool, format string, args ...any) {
-	d.job.require(d.node, ok, format, args...)
+	if !ok {
+		d.job.mistake(d.op(), fmt.Errorf(format, args...))
+	}
 }
 
 // add appends an operator with records of a type, and fills in what every node has. The first error in wrong is the operator's
@@ -210,13 +212,6 @@ func (j *Job) mistype(op *exec.Operator, err error) {
 		j.untyped = map[int]bool{}
 	}
 	j.untyped[op.ID] = true
-}
-
-// require records a mistake unless ok.
-func (j *Job) require(node int, ok bool, format string, args ...any) {
-	if !ok {
-		j.mistake(j.ops[node], fmt.Errorf(format, args...))
-	}
 }
 
 var errNilFunction = errors.New("the function is nil")

@@ -16,53 +16,42 @@ import (
 	"fletch/fault"
 )
 
-// toDirectories is a partitioned write: records with the same values in some columns go to one directory, such as country=DE.
+// toPartitions is a partitioned write: records with the same values in some columns go to one directory, such as country=DE.
 //
-// It first shuffles the records by directory. So a task has one file open at a time, whatever the number of directories, and a directory
-// gets its files from one task, not one from each. The price is a shuffle of all records. They stay in columns from there on.
-func (in dataset) toDirectories(typ reflect.Type, sink anySink) {
-	x, together, records := in.groupedFor(typ, sink, ".directories")
+// It first shuffles the records by directory, which is an additional first column. So a task has one file open at a
+// time, whatever the number of directories, and a directory gets its files from one task, not one from each. The price
+// is a shuffle of all records. They stay in columns from there on.
+func (in dataset) toPartitions(typ reflect.Type, sink anySink, suffix string) {
+	shuffle := plan.Shuffle{Partitioning: plan.ByHash, Ordered: true}
+	together := in.exchange(sink.Op+suffix, typ, plan.UsesOrder, shuffle, nil)
+	x, records := together.op(), together.columns(sink.Codec).Checked(sink.Check)
 	if records != nil {
-		sink.Err = errors.Join(sink.Err, records.Codec().CheckDirectories(sink.Location.By))
-	}
-	x.Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
-		out := &directoryPort{Port: port, partitions: uint32(partitions), schema: x.Moved, directories: batch.NewDirectories(sink.Location.By)}
-		return exec.Sink(t, x.ID, out, records)
-	}
-	together.toBatches(typ, sink)
-}
-
-// toTable is a write whose partitions are known only when the job runs. The port of its exchange comes from exec.Connector.Route.
-func (in dataset) toTable(typ reflect.Type, sink anySink) {
-	x, together, records := in.groupedFor(typ, sink, ".partitions")
-	x.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream { return x.WriteOrCheck(t, port, records) }
-	together.toBatches(typ, sink)
-}
-
-// groupedFor adds the exchange that groups a sink's rows by an additional first column. The caller sets its Write.
-func (in dataset) groupedFor(typ reflect.Type, sink anySink, suffix string) (x *exec.Operator, together dataset, records *exec.Type) {
-	x = &exec.Operator{Node: plan.Node{
-		Kind: plan.Exchange, Op: sink.Op + suffix, Order: plan.UsesOrder, Inputs: []int{in.node},
-		Exchange: &plan.Shuffle{Partitioning: plan.ByHash, Ordered: true},
-	}}
-	together = in.job.add(x, typ)
-	if records = together.columns(sink.Codec).Checked(sink.Check); records != nil {
 		files := FileColumns(records.Schema(), sink.Location.By)
 		x.Moved = arrow.NewSchema(append([]arrow.Field{{Name: "directory", Type: arrow.BinaryTypes.String}}, files.Fields()...), nil)
+		if !sink.Location.Table {
+			sink.Err = errors.Join(sink.Err, records.Codec().CheckDirectories(sink.Location.By))
+		}
+	}
+	x.Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
+		if sink.Location.Table { // its partitions are known only at run time: see exec.Connector.Route
+			return x.WriteOrCheck(t, port, records)
+		}
+		out := &directoryPort{Port: port, partitions: uint32(partitions), schema: x.Moved, directories: batch.NewDirectories(sink.Location.By)}
+		return exec.Sink(t, x.ID, out, records)
 	}
 	x.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
 		return exec.Rebatch(t, x.Moved, true, to.Batches, func(add func(arrow.Record) error) error {
 			return sorting.GroupByDirectory(t, src, x.Moved, records.Codec(), add)
 		})
 	}
-	return x, together, records
+	together.toBatches(typ, sink)
 }
 
-// toBatches writes the output of an exchange that emits batches instead of records, and returns the sink's node.
-func (in dataset) toBatches(typ reflect.Type, sink anySink) int {
-	write := in.toParts(typ, sink)
-	write.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream { return exec.WriteBatches(t, write.ID, port) }
-	return write.ID
+// toBatches writes the output of an exchange that emits batches instead of records, and returns the sink.
+func (in dataset) toBatches(typ reflect.Type, sink anySink) dataset {
+	out := in.toParts(typ, sink)
+	out.op().Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream { return exec.WriteBatches(t, out.node, port) }
+	return out
 }
 
 // FileColumns returns the schema of the files of a partitioned write: all columns except those in by, whose values are in the directory

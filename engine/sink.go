@@ -58,11 +58,11 @@ func (in dataset) columns(codec *batch.RowCodec) *exec.Type {
 func (in dataset) to(typ reflect.Type, sink anySink) {
 	switch {
 	case sink.Location.Table:
-		in.toTable(typ, sink)
+		in.toPartitions(typ, sink, ".partitions")
 	case sink.Location.Path == plan.Stdio:
 		in.toStdout(typ, sink)
 	case len(sink.Location.By) > 0:
-		in.toDirectories(typ, sink)
+		in.toPartitions(typ, sink, ".directories")
 	case sink.Location.Lists():
 		in.toSizedFiles(typ, sink)
 	default:
@@ -70,15 +70,16 @@ func (in dataset) to(typ reflect.Type, sink anySink) {
 	}
 }
 
-func (in dataset) toParts(typ reflect.Type, sink anySink) *exec.Operator {
+func (in dataset) toParts(typ reflect.Type, sink anySink) dataset {
 	location := sink.Location
 	op := &exec.Operator{Node: plan.Node{Kind: plan.Sink, Op: sink.Op, Inputs: []int{in.node}, Sink: &location}}
-	records := in.job.add(op, typ).columns(sink.Codec).Checked(sink.Check)
+	out := in.job.add(op, typ)
+	records := out.columns(sink.Codec).Checked(sink.Check)
 	if sink.Err != nil {
 		in.job.mistake(op, sink.Err)
 	}
-	in.job.require(op.ID, sink.Open != nil || location.Table, "the sink has no Open function")
-	in.job.require(op.ID, location.Path != "", "no output directory is given")
+	out.require(sink.Open != nil || location.Table, "the sink has no Open function")
+	out.require(location.Path != "", "no output directory is given")
 	op.Encode = func(t *exec.Task, w io.Writer) (exec.Writer, error) {
 		encoder, err := sink.Open(taskOf(t, op), w)
 		if err == nil && encoder == nil {
@@ -92,7 +93,7 @@ func (in dataset) toParts(typ reflect.Type, sink anySink) *exec.Operator {
 	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
 		return exec.Sink(t, op.ID, port, records)
 	}
-	return op
+	return out
 }
 
 // Only returns a job that computes one dataset and writes it to sink. The new job omits the other sinks of the dataset's job, which is not

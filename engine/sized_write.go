@@ -25,7 +25,7 @@ func (in dataset) toSizedFiles(typ reflect.Type, sink anySink) {
 		files.Spans, files.SpanType, files.Starts, files.StartType = spans.node, spans.typ, starts.node, starts.typ
 		sides = []int{kept.node, files.Counts, starts.node}
 	}
-	files.Sink = kept.toParts(typ, sink)
+	files.Sink = kept.toParts(typ, sink).op()
 	// All workers must cut the files alike, so they take the numbers of the submission.
 	files.Sink.Given = []uint64{uint64(sink.Location.FileBytes), uint64(sink.Location.FileRows), uint64(sink.Location.Files)}
 	files.Sink.Sides, files.Sink.Write = sides, atEnd(files.Write)

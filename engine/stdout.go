@@ -22,12 +22,12 @@ func (in dataset) toStdout(typ reflect.Type, sink anySink) {
 	x.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
 		return exec.Rebatch(t, x.Moved, false, to.Batches, func(add func(arrow.Record) error) error { return exec.PullBatches(t, src, add) })
 	}
-	id := gathered.toBatches(typ, sink)
+	out := gathered.toBatches(typ, sink)
 
 	const advice = "standard output (-) is one stream, not a directory of files: leave out sink.%s, or name a directory"
-	in.job.require(id, len(sink.Location.By) == 0, advice, "By")
-	in.job.require(id, sink.Location.FileBytes == 0, advice, "FileSize")
-	in.job.require(id, sink.Location.FileRows == 0, advice, "FileRows")
-	in.job.require(id, sink.Location.Files == 0, advice, "Files")
-	in.job.require(id, sink.Location.Mode != plan.Append, advice, "Append")
+	out.require(len(sink.Location.By) == 0, advice, "By")
+	out.require(sink.Location.FileBytes == 0, advice, "FileSize")
+	out.require(sink.Location.FileRows == 0, advice, "FileRows")
+	out.require(sink.Location.Files == 0, advice, "Files")
+	out.require(sink.Location.Mode != plan.Append, advice, "Append")
 }
