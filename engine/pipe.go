@@ -19,8 +19,8 @@ import (
 //
 // The program must read all its input and exit with status 0, or the task fails. Its standard error goes to the job's log, up to 1000 lines
 // for each process, and the last lines are part of the error. Reading and writing count as progress. When the program has ended, or its
-// output is no longer needed, its process group is killed. If processes that it has left behind keep its output open, they are killed with
-// a warning once they have printed nothing for two seconds.
+// output is no longer needed, its process group is killed. If processes that it has left behind keep its output open, the task fails
+// once they have printed nothing for two seconds.
 //
 // No output line can be traced to a record. So a failure of the program, or of a function between it and the next shuffle, quarantines no
 // record. For the same reason, a Union of the output with the input, or with other results of the input, has no fixed order.
