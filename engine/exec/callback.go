@@ -41,9 +41,6 @@ func NewFeed(t *Task, node int, name string, typ *Type, to Stream) *Feed {
 	return f
 }
 
-// Ready reports whether the function is running and may feed another record.
-func (f *Feed) Ready() bool { return f.at == inFunction }
-
 // Begin precedes each call of the function.
 func (f *Feed) Begin() {
 	f.task.Enter(f.node)

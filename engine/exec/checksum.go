@@ -2,6 +2,7 @@ package exec
 
 import (
 	"reflect"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -91,12 +92,7 @@ func (t *Task) sumFork(node int, out Stream) Stream {
 
 // sumsForks reports whether the run hashes a fork. The order of its records must not depend on the branches that run.
 func (t *Task) sumsForks() bool {
-	for _, s := range t.Summers {
-		if s.Fork {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(t.Summers, func(s *Summer) bool { return s.Fork })
 }
 
 // summing returns the function that adds some fields of a vector's records to a checksum.

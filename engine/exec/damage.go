@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
-	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"fletch/engine/plan"
 )
@@ -125,13 +124,7 @@ func (s *salvage) Place(row int) (file string, offset int64) {
 	return "", 0
 }
 
-func (s *salvage) Print(rec arrow.Record, to io.Writer) {
-	if src, ok := s.Source.(Printer); ok {
-		src.Print(rec, to)
-	} else {
-		_ = array.RecordToJSON(rec, to) //nolint:errcheck // the text is for a message, which also has the file and the offset
-	}
-}
+func (s *salvage) Print(rec arrow.Record, to io.Writer) { Print(s.Source, rec, to) }
 
 func (s *salvage) Close() error {
 	src := s.Source

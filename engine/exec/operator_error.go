@@ -62,9 +62,7 @@ func (e *OperatorError) Frames() string {
 
 // isEngine reports whether a call is in a package that calls a job's code.
 func isEngine(call string) bool {
-	return slices.ContainsFunc([]string{"fletch/engine.", "fletch/engine/"}, func(name string) bool {
-		return strings.HasPrefix(call, name)
-	})
+	return strings.HasPrefix(call, "fletch/engine.") || strings.HasPrefix(call, "fletch/engine/")
 }
 
 // PanicError is a panic of user code.

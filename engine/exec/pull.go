@@ -7,7 +7,6 @@ import (
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
-	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"fletch/engine/batch"
 )
@@ -56,7 +55,6 @@ func (t *Task) readUntilDecided(src Source) error {
 		}
 		rec.Release()
 		t.Advance()
-		t.MaybeYield()
 	}
 	return nil
 }
@@ -181,11 +179,7 @@ func (t *Task) rejectRow(rec arrow.Record, row int, wrong error) error {
 	one := rec.NewSlice(int64(row), int64(row)+1)
 	defer one.Release()
 	var text bytes.Buffer
-	if printer, ok := t.source.(Printer); ok {
-		printer.Print(one, &text)
-	} else if array.RecordToJSON(one, &text) != nil {
-		text.Reset() // the file and the offset identify it
-	}
+	Print(t.source, one, &text)
 	file, offset := placed.Place(row)
 	if quarantined, err := t.Quarantine(file, offset, bytes.TrimSpace(text.Bytes()), wrong); quarantined || err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
 )
 
 // Source yields the batches of one split or one partition.
@@ -33,6 +34,15 @@ type Placed interface {
 type Printer interface {
 	// Print writes the rows of one of its batches as the files have them, as far as it can.
 	Print(rec arrow.Record, to io.Writer)
+}
+
+// Print writes the rows of a batch as their source does if that is a Printer, and otherwise as JSON.
+func Print(src any, rec arrow.Record, to io.Writer) {
+	if printer, ok := src.(Printer); ok {
+		printer.Print(rec, to)
+	} else {
+		_ = array.RecordToJSON(rec, to) //nolint:errcheck // the text is for a message, which also has the file and the offset
+	}
 }
 
 // input is a source of a run. It tells the task which source the current record came from.
