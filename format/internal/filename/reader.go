@@ -131,9 +131,5 @@ func (r *reader) Print(rec arrow.Record, to io.Writer) {
 		rec = array.NewRecord(schema, slices.Delete(slices.Clone(rec.Columns()), r.at, r.at+1), rec.NumRows())
 		defer rec.Release()
 	}
-	if inner, ok := r.placed.(exec.Printer); ok {
-		inner.Print(rec, to)
-	} else {
-		_ = array.RecordToJSON(rec, to) //nolint:errcheck // the text is for a message, which also has the file and the offset
-	}
+	exec.Print(r.placed, rec, to)
 }
