@@ -111,16 +111,18 @@ type Config struct {
 	recordDir     string // see prepared.recordDir
 }
 
-// warn tells the user at once, even with Quiet, unless the command has already done so.
-func (c Config) warn(text string) {
-	text = mask.Own().Text(text)
-	if len(c.warned.Add(text)) == 0 {
-		return
-	}
-	if c.progress != nil {
-		fmt.Fprintf(c.progress, "warning: %s\n", terminal.Line(text))
-	} else {
-		c.Log.Warn(text)
+// warn tells the user at once, even with Quiet, unless the command has already done so. The warnings are kept for
+// the job's result.
+func (c Config) warn(warnings ...string) {
+	for _, text := range warnings {
+		text = mask.Own().Text(text)
+		switch {
+		case len(c.warned.Add(text)) == 0:
+		case c.progress != nil:
+			fmt.Fprintf(c.progress, "warning: %s\n", terminal.Line(text))
+		default:
+			c.Log.Warn(text)
+		}
 	}
 }
 

@@ -27,23 +27,24 @@ type journalFile struct {
 	}
 }
 
-// openJournal opens the journal, and copies the log to it. It returns nil if there is none.
-func (p *prepared) openJournal() (*journalFile, error) {
+// openJournal opens the journal if the user wants one, and copies the log to it.
+func (p *prepared) openJournal() error {
 	if p.config.Journal == "" {
-		return nil, nil
+		return nil
 	}
 	file, err := os.Create(p.config.Journal)
 	if err != nil {
-		return nil, fault.WithClass(fault.Permanent, fmt.Errorf("create the job's journal: %w", err))
+		return fault.WithClass(fault.Permanent, fmt.Errorf("create the job's journal: %w", err))
 	}
 	f := &journalFile{}
 	f.mu.file, f.mu.began = file, time.Now()
 	p.config.Log = slog.New(slog.NewMultiHandler(p.config.Log.Handler(), logtext.New(f.log)))
-	return f, nil
+	p.journal = f
+	return nil
 }
 
-// record passes the journal of the loop's job to its history, and to a file unless that is nil.
-func (l *loop) record(f *journalFile) {
+// record passes the journal of the loop's job to its history, and to its file if it has one.
+func (l *loop) record() {
 	writer := journal.NewWriter(l.id)
 	writer.Describe = func(*state.Job, time.Time) report.Job { return l.view() }
 	if l.config.args != nil {
@@ -53,7 +54,7 @@ func (l *loop) record(f *journalFile) {
 	l.machine.Observe(func(c state.Command, changes []state.Change, err error) {
 		lines = writer.Append(lines[:0], c, changes, err)
 		l.history.Write(lines) //nolint:errcheck // it never fails
-		if f != nil {
+		if f := l.journal; f != nil {
 			f.mu.Lock()
 			defer f.mu.Unlock()
 			f.writeLocked(lines)

@@ -30,7 +30,6 @@ type loop struct {
 	taskScheduler *schedule.Scheduler
 	coroutines    *coro.Scheduler
 	attempts      *attempt.Job
-	started       time.Time
 	meter         *machine.Meter
 
 	nextAttempt uint64
@@ -64,7 +63,7 @@ const (
 	unwindWait = 2 * time.Second
 )
 
-func newLoop(p *prepared, w *workspace, attempts *attempt.Job) (*loop, error) {
+func newLoop(p *prepared, attempts *attempt.Job) (*loop, error) {
 	capacity := p.config.capacity()
 	coroutines, err := coro.New(coro.Config{
 		Runners: p.config.Parallelism,
@@ -80,7 +79,6 @@ func newLoop(p *prepared, w *workspace, attempts *attempt.Job) (*loop, error) {
 		taskScheduler: schedule.New(),
 		coroutines:    coroutines,
 		attempts:      attempts,
-		started:       w.opened,
 		meter:         machine.NewMeter(),
 		running:       map[state.AttemptID]*attempt.Running{},
 		reads:         map[state.AttemptID]attempt.Spec{},
@@ -101,7 +99,7 @@ func newLoop(p *prepared, w *workspace, attempts *attempt.Job) (*loop, error) {
 		Kind:      schedule.Kind{MemoryBytes: p.config.MemoryBytes},
 	})
 	attempts.Ledger.SetTotal(p.config.MemoryBytes, l.limitMemory)
-	l.record(w.journal)
+	l.record()
 	return l, nil
 }
 

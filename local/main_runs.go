@@ -72,9 +72,7 @@ func (c runsCommand) inspect(ctx context.Context, w io.Writer, job *engine.Job, 
 	if err == nil {
 		err = printResult(w, config, found, text)
 	}
-	for _, warning := range found.Warnings {
-		config.warn(warning)
-	}
+	config.warn(found.Warnings...)
 	switch {
 	case err != nil:
 		return err

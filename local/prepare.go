@@ -35,6 +35,8 @@ type prepared struct {
 	tries      outcome.Tries // of the commit
 	storeWatch *storeWatch
 	onProgress func(report.Job) // may be nil
+	started    time.Time
+	journal    *journalFile // nil if the user wants none
 	probe      *steps.Probe
 	try        rerun.Try
 	timesDir   string   // as in plan.RunSpec
@@ -97,12 +99,11 @@ func (p *prepared) listAndPlan(ctx context.Context) (err error) {
 		return fault.WithClass(fault.Permanent, err)
 	}
 	p.openSteps()
-	closeStdin, err := p.openStdin(ctx)
-	if err != nil {
+	if err := p.openStdin(ctx); err != nil {
 		return err
 	}
 	p.probe = p.steps.StartProbe(ctx)
-	p.closers = append(p.closers, closeStdin, p.probe.Stop)
+	p.closers = append(p.closers, p.probe.Stop)
 	var listing plan.Listing
 	var warnings []string
 	err = p.retry(ctx, "plan a source", 0, func() (err error) {
@@ -112,7 +113,7 @@ func (p *prepared) listAndPlan(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	p.warn(warnings)
+	p.config.warn(warnings...)
 	p.graph, p.splits = listing.Graph(p.graph), listing.Splits
 	p.steps = p.steps.Listed(p.graph)
 	if p.plan, err = planlog.New().ForSlots(p.config.Parallelism).Plan(p.graph, p.splits, p.settings()); err != nil {
@@ -141,13 +142,6 @@ func (p *prepared) openSteps() {
 			p.config.Log.Warn("not all resources were closed", "error", err)
 		}
 	})
-}
-
-// warn shows warnings at once, and keeps them for the job's result.
-func (p *prepared) warn(warnings []string) {
-	for _, text := range warnings {
-		p.config.warn(text)
-	}
 }
 
 func (p *prepared) settings() state.Settings {

@@ -3,6 +3,7 @@ package local
 import (
 	"context"
 	"errors"
+	"time"
 
 	"fletch/engine"
 	"fletch/fault"
@@ -45,7 +46,7 @@ func run(ctx context.Context, job *engine.Job, config Config, onProgress func(re
 		p.storeWatch, p.onProgress = watch, onProgress
 		out, err = withError(p.run(ctx))
 		if p.try.Finishes && err == nil {
-			p.warn(out.Warnings)
+			p.config.warn(out.Warnings...)
 			out = report.Job{} // the caller wants the report of its own job
 		}
 		return err
@@ -55,28 +56,39 @@ func run(ctx context.Context, job *engine.Job, config Config, onProgress func(re
 
 // run takes a planned job to its end, and removes what it has staged.
 func (p *prepared) run(ctx context.Context) (out report.Job, err error) {
-	w, err := p.openWorkspace()
+	p.started = time.Now()
+	if err := p.openJournal(); err != nil {
+		return report.Job{}, err
+	}
+	defer func() { err = errors.Join(err, p.journal.close()) }()
+	unlock, err := p.lockCheckpoints()
 	if err != nil {
 		return report.Job{}, err
 	}
-	defer func() { err = errors.Join(err, w.close()) }()
-	blocks, err := shuffle.NewStore(shuffle.Config{Dir: w.tempDir, MemoryBytes: p.config.blockBytes()})
+	defer unlock()
+	tempDir, removeTemp, err := p.tempDir()
 	if err != nil {
 		return report.Job{}, err
 	}
-	outputs := p.ownFiles(ctx, p.steps, w.tempDir)
+	defer func() { p.logLeftovers(tempDir, removeTemp()) }()
+
+	blocks, err := shuffle.NewStore(shuffle.Config{Dir: tempDir, MemoryBytes: p.config.blockBytes()})
+	if err != nil {
+		return report.Job{}, err
+	}
+	outputs := p.ownFiles(ctx, p.steps, tempDir)
 	defer closeOutputs(outputs)
 	defer func() {
 		// Removing blocks is slow, so it comes first: a job that is killed after its checkpoints are removed looks
 		// like one that has never run.
-		p.logLeftovers(w.tempDir, blocks.Close())
+		p.logLeftovers(tempDir, blocks.Close())
 		err = errors.Join(err, p.removeStaged(ctx, out.State))
 	}()
-	return p.execute(ctx, w, p.newAttempts(w.tempDir, blocks, outputs))
+	return p.execute(ctx, p.newAttempts(tempDir, blocks, outputs))
 }
 
 // execute reserves the outputs, and holds them while the loop runs the tasks and publishes their results.
-func (p *prepared) execute(ctx context.Context, w *workspace, attempts *attempt.Job) (report.Job, error) {
+func (p *prepared) execute(ctx context.Context, attempts *attempt.Job) (report.Job, error) {
 	stopRenewing := p.renewLeases(ctx)
 	defer stopRenewing()
 	stopFetching := fetchFooters(ctx, p.stages, p.splits)
@@ -85,7 +97,7 @@ func (p *prepared) execute(ctx context.Context, w *workspace, attempts *attempt.
 	if err := p.begin(ctx); err != nil {
 		return report.Job{}, err
 	}
-	l, err := newLoop(p, w, attempts)
+	l, err := newLoop(p, attempts)
 	if err != nil {
 		return report.Job{}, err
 	}

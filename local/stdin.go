@@ -25,18 +25,18 @@ var stdinUse struct {
 }
 
 // openStdin makes standard input readable as a file if the job reads it. Tasks read their splits at any offset, and again after a failure, so
-// a pipe is first copied to a temporary file, the spool. Unless openStdin fails, the caller must call release.
-func (p *prepared) openStdin(ctx context.Context) (release func(), err error) {
+// a pipe is first copied to a temporary file, the spool. Closing p releases it.
+func (p *prepared) openStdin(ctx context.Context) error {
 	stages, err := p.steps.Stages()
 	if err != nil || p.try.Finishes || !slices.ContainsFunc(stages, func(s plan.Stage) bool { return p.graph.Nodes[s.Root].ReadsStdin() }) {
-		return func() {}, err
+		return err
 	}
 	if err := p.checkFiles(ctx, stages); err != nil {
-		return nil, err
+		return err
 	}
 	errConsumed := fault.WithClass(fault.Permanent, errors.New("another job of this process has read standard input (-): copy it to a file that both jobs read"))
 	if !stdinUse.TryLock() {
-		return nil, errConsumed
+		return errConsumed
 	}
 	file, remove := os.Stdin, func() {}
 	switch {
@@ -51,14 +51,15 @@ func (p *prepared) openStdin(ctx context.Context) (release func(), err error) {
 	}
 	if err != nil {
 		stdinUse.Unlock()
-		return nil, err
+		return err
 	}
 	storage.SetStdin(file)
-	return func() {
+	p.closers = append(p.closers, func() {
 		storage.SetStdin(nil)
 		remove()
 		stdinUse.Unlock()
-	}, nil
+	})
+	return nil
 }
 
 // checkFiles finds a missing input or an existing output before standard input is consumed, which may take long and can't be repeated.

@@ -6,49 +6,11 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
-	"time"
 
 	"fletch/fault"
 	"fletch/internal/sys/vfs"
 	"fletch/storage"
 )
-
-// workspace is what a job holds on this machine while it runs: its journal, the lock on its checkpoints, and a directory
-// for intermediate data.
-type workspace struct {
-	opened  time.Time
-	journal *journalFile // nil if the user wants none
-	tempDir string
-	release func() // removes tempDir and unlocks the checkpoints
-}
-
-func (p *prepared) openWorkspace() (*workspace, error) {
-	opened := time.Now()
-	journal, err := p.openJournal()
-	if err != nil {
-		return nil, err
-	}
-	unlock, err := p.lockCheckpoints()
-	if err != nil {
-		return nil, errors.Join(err, journal.close())
-	}
-	dir, remove, err := p.tempDir()
-	if err != nil {
-		unlock()
-		return nil, errors.Join(err, journal.close())
-	}
-	release := func() {
-		p.logLeftovers(dir, remove())
-		unlock()
-	}
-	return &workspace{opened: opened, journal: journal, tempDir: dir, release: release}, nil
-}
-
-// close returns an error if the journal is incomplete.
-func (w *workspace) close() error {
-	w.release()
-	return w.journal.close()
-}
 
 // lockCheckpoints keeps other processes of this machine out of the job's checkpoint directory, because each would remove the other's pieces.
 // Where it can't lock, such as in a store, the jobs still have correct results, but one of them fails.
