@@ -116,7 +116,7 @@ func (s *Submission) request() (*api.SubmitRequest, error) {
 		Program:  s.Program,
 		Protocol: cmp.Or(s.Protocol, api.Protocol),
 		Args:     s.Args,
-		Graph:    graphOf(s.Graph),
+		Graph:    api.GraphOf(s.Graph),
 		User:     api.Text(s.User),
 		Settings: &api.Settings{
 			Partitions:       int32(s.Partitions),
@@ -129,6 +129,8 @@ func (s *Submission) request() (*api.SubmitRequest, error) {
 			Priority:         int32(s.Priority),
 		},
 	}
+	// So local times that the job's functions format are the same on all workers and here.
+	r.Graph.Zone = zone()
 	r.Graph.OmitEmpty = s.Graph.OmitEmpty && s.Partitions == 0 // executors see the graph, but not the settings
 	if r.Environment, err = s.environment(); err != nil {
 		return nil, err
@@ -170,19 +172,15 @@ func (c *Client) list(ctx context.Context, r *api.ListJobsRequest) (jobs []Job, 
 // ended job.
 func (c *Client) Watch(ctx context.Context, id string, see func(report.Job)) (Job, error) {
 	var last Job
+	open := func(ctx context.Context, master api.ClusterClient) (grpc.ServerStreamingClient[api.Job], error) {
+		return master.WatchJob(ctx, &api.GetJobRequest{Id: id})
+	}
 	for {
-		err := c.stream(ctx, func(ctx context.Context, master api.ClusterClient) (receive, error) {
-			stream, err := master.WatchJob(ctx, &api.GetJobRequest{Id: id})
-			return func() error {
-				reply, err := stream.Recv()
-				if err != nil {
-					return err
-				}
-				if last, err = jobOf(reply); err == nil && see != nil {
-					see(last.Job)
-				}
-				return err
-			}, err
+		_, err := stream(ctx, c, open, func(reply *api.Job) (err error) {
+			if last, err = jobOf(reply); err == nil && see != nil {
+				see(last.Job)
+			}
+			return err
 		})
 		if err != nil || Ended(last.State) {
 			return last, err
@@ -227,40 +225,44 @@ type LogLine struct {
 // until the job has ended. If the leader changes, it skips the lines that were seen before.
 func (c *Client) Logs(ctx context.Context, id string, follow bool, see func(LogLine) error) error {
 	seen := make(map[string]int) // number of lines by worker; a worker always sends its lines in the same order
-	for again := true; again; {
-		passed := make(map[string]int)
-		err := c.stream(ctx, func(ctx context.Context, master api.ClusterClient) (receive, error) {
-			clear(passed)
-			stream, err := master.JobLogs(ctx, &api.JobLogsRequest{Id: id, Follow: follow})
-			return func() error {
-				l, err := stream.Recv()
-				if again = !errors.Is(err, io.EOF); err != nil {
-					return err
-				}
-				if passed[l.GetWorker()]++; passed[l.GetWorker()] <= seen[l.GetWorker()] {
-					return nil
-				}
-				seen[l.GetWorker()]++
-				return see(LogLine{l.GetWorker(), l.GetAttempt(), time.Unix(0, l.GetTimeUnixNanos()).UTC(), l.GetLevel(), l.GetText()})
-			}, err
-		})
-		if err != nil {
-			return err
+	passed := make(map[string]int)
+	request := &api.JobLogsRequest{Id: id, Follow: follow}
+	return c.logLines(ctx, request, func() { clear(passed) }, func(l *api.LogLine) error {
+		if passed[l.GetWorker()]++; passed[l.GetWorker()] <= seen[l.GetWorker()] {
+			return nil
 		}
-	}
-	return nil
+		seen[l.GetWorker()]++
+		return see(LogLine{l.GetWorker(), l.GetAttempt(), time.Unix(0, l.GetTimeUnixNanos()).UTC(), l.GetLevel(), l.GetText()})
+	})
 }
 
-// receive receives and handles the next message of a stream.
-type receive func() error
+// logLines calls see with each line of a log. Each leader sends it from the start, and begin is called before that.
+func (c *Client) logLines(ctx context.Context, r *api.JobLogsRequest, begin func(), see func(*api.LogLine) error) (err error) {
+	open := func(ctx context.Context, master api.ClusterClient) (grpc.ServerStreamingClient[api.LogLine], error) {
+		begin()
+		return master.JobLogs(ctx, r)
+	}
+	for complete := false; !complete && err == nil; {
+		complete, err = stream(ctx, c, open, see)
+	}
+	return err
+}
 
-// stream opens a stream at the leader and receives until it ends. It returns nil at the end of the stream. It also
-// returns nil if the stream breaks after its first message, so that the next call searches for the leader again.
-func (c *Client) stream(ctx context.Context, open func(context.Context, api.ClusterClient) (receive, error)) error {
-	return c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
-		next, err := open(ctx, master)
+// stream opens a stream at the leader, and calls see with each message. If the stream breaks after its first message, it
+// returns false without an error, so that the next call searches for the leader again.
+func stream[Reply any](
+	ctx context.Context, c *Client,
+	open func(context.Context, api.ClusterClient) (grpc.ServerStreamingClient[Reply], error), see func(*Reply) error,
+) (complete bool, err error) {
+	err = c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
+		replies, err := open(ctx, master)
 		for received := false; err == nil; received = true {
-			if err = next(); received && isLeaderError(err) {
+			var reply *Reply
+			reply, err = replies.Recv()
+			if complete = errors.Is(err, io.EOF); err == nil {
+				err = see(reply)
+			}
+			if received && isLeaderError(err) {
 				return nil
 			}
 		}
@@ -269,6 +271,7 @@ func (c *Client) stream(ctx context.Context, open func(context.Context, api.Clus
 		}
 		return err
 	})
+	return complete, err
 }
 
 func jobOf(m *api.Job) (Job, error) {

@@ -3,9 +3,7 @@ package client
 import (
 	"context"
 	"encoding/base64"
-	"errors"
 	"fmt"
-	"io"
 
 	"fletch/api"
 )
@@ -23,26 +21,18 @@ type Profiles struct {
 // Profiles returns the profiles of a job that was submitted with Profile, by worker. It waits until the job's executors have ended, so
 // ctx should have a deadline. With an error, it returns what it has received.
 func (c *Client) Profiles(ctx context.Context, id string) (map[string]Profiles, error) {
-	var err error
-	workers := map[string]Profiles{}
-	for again := true; again && err == nil; { // with a new leader
-		err = c.stream(ctx, func(ctx context.Context, master api.ClusterClient) (receive, error) {
-			clear(workers)
-			total := 0
-			stream, err := master.JobLogs(ctx, &api.JobLogsRequest{Id: id, Follow: true, Profile: true})
-			return func() error {
-				l, err := stream.Recv()
-				if again = !errors.Is(err, io.EOF); err != nil {
-					return err
-				}
-				if total += len(l.GetText()); total > maxProfilesBytes {
-					return fmt.Errorf("the job's profiles have more than %d MiB", maxProfilesBytes>>20)
-				}
-				workers[l.GetWorker()] = workers[l.GetWorker()].with(l)
-				return nil
-			}, err
-		})
+	workers, total := map[string]Profiles{}, 0
+	begin := func() {
+		clear(workers)
+		total = 0
 	}
+	err := c.logLines(ctx, &api.JobLogsRequest{Id: id, Follow: true, Profile: true}, begin, func(l *api.LogLine) error {
+		if total += len(l.GetText()); total > maxProfilesBytes {
+			return fmt.Errorf("the job's profiles have more than %d MiB", maxProfilesBytes>>20)
+		}
+		workers[l.GetWorker()] = workers[l.GetWorker()].with(l)
+		return nil
+	})
 	return workers, err
 }
 

@@ -8,16 +8,7 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/engine/plan"
 )
-
-// graphOf returns the message for a graph, with the time zone of this process. So local times that the job's functions
-// format are the same on all workers and here.
-func graphOf(g *plan.Graph) *api.Graph {
-	m := api.GraphOf(g)
-	m.Zone = zone()
-	return m
-}
 
 // zone returns this process's time zone, as package time finds it, in the form of plan.Graph.Zone.
 func zone() string {
