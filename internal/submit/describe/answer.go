@@ -40,15 +40,13 @@ const (
 
 // answer is what the child has reported.
 type answer struct {
-	opened   bool
-	protocol uint32
-	usesTime bool
-	graph    *plan.Graph
-	err      error
+	Description
+	opened bool
+	err    error
 }
 
 // complete reports whether the answer has a result.
-func (a answer) complete() bool { return a.graph != nil || a.err != nil }
+func (a answer) complete() bool { return a.Graph != nil || a.err != nil }
 
 // where names the code that ran last.
 func (a answer) where() string {
@@ -78,11 +76,11 @@ func (a *answer) part(kind byte, message []byte, secrets *mask.Mask) (err error)
 	case partOpened:
 		var m api.Opened
 		err = proto.Unmarshal(message, &m)
-		a.opened, a.protocol = true, m.GetProtocol()
+		a.opened, a.Protocol = true, m.GetProtocol()
 	case partUsesTime:
-		a.usesTime = true
+		a.UsesTime = true
 	case partGraph:
-		a.graph, err = parseGraph(message)
+		a.Graph, err = parseGraph(message)
 	case partHelp:
 		a.err = flag.ErrHelp
 	case partFailed, partUsage:
@@ -132,17 +130,15 @@ func Answer(w io.Writer, load Loader, path, sha256 string, args []string) error 
 		return writePart(w, partFailed, api.ErrorOf(errOldSubmitter))
 	}
 	graph, err := describe(w, load, path, sha256, args)
-	if err == nil {
-		return writePart(w, partGraph, api.GraphOf(graph))
-	}
-	kind := byte(partFailed)
 	switch {
+	case err == nil:
+		return writePart(w, partGraph, api.GraphOf(graph))
 	case errors.Is(err, flag.ErrHelp):
 		return writePart(w, partHelp, nil)
 	case fault.ClassOf(err) == fault.Retryable: // an error of the job itself
-		kind = partUsage
+		return writePart(w, partUsage, api.ErrorOf(err))
 	}
-	return writePart(w, kind, api.ErrorOf(err))
+	return writePart(w, partFailed, api.ErrorOf(err))
 }
 
 // describe returns the job's graph. Errors from the function Job keep their class.

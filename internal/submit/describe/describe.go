@@ -174,10 +174,10 @@ func (d *describer) wait(ctx context.Context, timeout time.Duration) (*Descripti
 	switch {
 	case a.err != nil:
 		return nil, a.err
-	case a.complete() && a.protocol < api.Protocol:
+	case a.complete() && a.Protocol < api.Protocol:
 		return nil, api.ErrOldProgram
 	case a.complete():
-		return &Description{Graph: a.graph, Protocol: a.protocol, UsesTime: a.usesTime}, nil
+		return &a.Description, nil
 	case errors.Is(why, errTimeout):
 		return nil, userf("%s did not return within %v", a.where(), timeout)
 	case why != nil:

@@ -411,7 +411,7 @@ func FuzzAnswer(f *testing.F) {
 	f.Add([]byte{partFailed, 255, 255, 255, 255})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		a, err := parseAnswer(b, nil)
-		if a.complete() && a.graph != nil && a.graph.Validate() != nil {
+		if a.complete() && a.Graph != nil && a.Graph.Validate() != nil {
 			t.Errorf("the graph is not valid, the error is %v", err)
 		}
 	})
