@@ -2,6 +2,7 @@ package plugins
 
 import (
 	"bytes"
+	"cmp"
 	"debug/elf"
 	"encoding/binary"
 	"errors"
@@ -37,12 +38,9 @@ func readHeader(f io.ReaderAt, size int64) (header, error) {
 	if t := elf.Type(h.Type); t != elf.ET_DYN {
 		return header{}, fmt.Errorf("it is not a shared object, so it can't be a plugin, but an ELF file of type %v", t)
 	}
-	machine, ok := machines[elf.Machine(h.Machine)]
-	if !ok {
-		machine = elf.Machine(h.Machine).String()
-	}
+	machine := elf.Machine(h.Machine)
 	end := max(tableEnd(h.Shoff, h.Shentsize, h.Shnum), tableEnd(h.Phoff, h.Phentsize, h.Phnum))
-	return header{machine, end}, nil
+	return header{cmp.Or(machines[machine], machine.String()), end}, nil
 }
 
 // tableEnd returns the offset at which a table of the header ends.

@@ -167,7 +167,7 @@ func (p *Packed) Plugin(path string) error {
 	if p.static != nil {
 		start = p.static.Size
 	}
-	return create(path, 0o644, func(f *os.File) error {
+	return Create(path, 0o644, func(f *os.File) error {
 		_, err := p.file.Seek(start, io.SeekStart)
 		if err == nil {
 			_, err = io.CopyN(f, p.file, p.plugin-start) // the kernel copies
@@ -176,22 +176,18 @@ func (p *Packed) Plugin(path string) error {
 	})
 }
 
-// Program writes the program to a new file.
+// Program writes the program to a new file, and verifies it.
 func (p *Packed) Program(path string) error {
-	if p.static != nil {
-		return p.writeProgram(path, io.NewSectionReader(p.file, 0, p.size))
+	var program io.Reader = io.NewSectionReader(p.file, 0, p.size)
+	if p.static == nil {
+		z, err := zstd.NewReader(io.NewSectionReader(p.file, p.plugin, p.length))
+		if err != nil {
+			return err
+		}
+		defer z.Close()
+		program = z
 	}
-	z, err := zstd.NewReader(io.NewSectionReader(p.file, p.plugin, p.length))
-	if err != nil {
-		return err
-	}
-	defer z.Close()
-	return p.writeProgram(path, z)
-}
-
-// writeProgram copies the program to a new file, and verifies it.
-func (p *Packed) writeProgram(path string, program io.Reader) error {
-	return create(path, 0o755, func(f *os.File) error {
+	return Create(path, 0o755, func(f *os.File) error {
 		h := sha256.New()
 		n, err := io.Copy(io.MultiWriter(f, h), io.LimitReader(program, p.size+1))
 		if err == nil && (n != p.size || hex.EncodeToString(h.Sum(nil)) != p.sum) {
@@ -201,18 +197,13 @@ func (p *Packed) writeProgram(path string, program io.Reader) error {
 	})
 }
 
-// StartWriting lets the disk begin to write a new plugin, so that a master on this machine waits less for it.
-func StartWriting(f *os.File) {
-	platform.StartWriting(f)
-}
-
-// create writes a new file.
-func create(path string, mode os.FileMode, fill func(*os.File) error) error {
+// Create writes a new file. It lets the disk begin to write, so that a master on this machine waits less for it.
+func Create(path string, mode os.FileMode, fill func(*os.File) error) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
 		return err
 	}
 	err = fill(f)
-	StartWriting(f)
+	platform.StartWriting(f)
 	return errors.Join(err, f.Close())
 }

@@ -150,8 +150,8 @@ func TestFits(t *testing.T) {
 		{"a module", func(b *builder) { b.linked.modules["golang.org/x/sys"] = "v0.1.0" }, false},
 		{"no module", func(b *builder) { b.linked.modules["golang.org/x/sys"] = "v0.2.0" }, true},
 		{"a module of the job", func(b *builder) { b.linked.modules["example.com/lib"] = "v0.1.0" }, true},
-		{"Go", func(b *builder) { b.work.goVersion = "go1.99" }, false},
-		{"the module cache", func(b *builder) { b.work.moduleCache = "/elsewhere" }, false},
+		{"Go", func(b *builder) { b.user.env["GOVERSION"] = "go1.99" }, false},
+		{"the module cache", func(b *builder) { b.user.env["GOMODCACHE"] = "/elsewhere" }, false},
 		{"the directory", func(b *builder) { b.work.engine = "/copy" }, false},
 		{"the directory, of which a workspace has none", func(b *builder) { b.work.engine, b.work.main = "/copy", false }, true},
 	}

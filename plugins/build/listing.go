@@ -55,7 +55,8 @@ func listPackages(ctx context.Context, tool *source.Tool, dir string, patterns [
 // listOrdinary lists an ordinary build without the standard library. It leaves out what that build can't find, which
 // may be everything: a job that lacks Fletch's sources can be built only as a plugin.
 func listOrdinary(ctx context.Context, goTool string, user *settings, dir, pattern string) listing {
-	l, err := listPackages(ctx, &source.Tool{Path: goTool, Env: user.ordinaryEnv()}, dir, []string{pattern}, "-e")
+	tool := &source.Tool{Path: goTool, Env: environment(user.ordinaryFlags())}
+	l, err := listPackages(ctx, tool, dir, []string{pattern}, "-e")
 	if err != nil {
 		return nil
 	}

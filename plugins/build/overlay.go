@@ -45,7 +45,7 @@ func readOverlay(user *settings, dir string) (overlay, error) {
 	for from, to := range given.Replace {
 		o[absolute(from)] = absolute(to)
 	}
-	if goMod, other := file(user.env["GOMOD"]), absolute(user.last("-modfile")); goMod != "" && other != "" {
+	if goMod, other := user.goMod, absolute(user.last("-modfile")); goMod != "" && other != "" {
 		sums := func(path string) string { return strings.TrimSuffix(path, ".mod") + ".sum" }
 		o[goMod], o[sums(goMod)] = o.actual(other), o.actual(sums(other))
 	}

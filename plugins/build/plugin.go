@@ -15,6 +15,8 @@ import (
 	"strings"
 	"sync"
 
+	"golang.org/x/mod/module"
+
 	"fletch"
 	"fletch/plugins"
 	"fletch/plugins/source"
@@ -67,7 +69,8 @@ func (b *builder) prepare(ctx context.Context) (err error) {
 // findJob finds the job's package, its modules and Fletch's sources. The go tool runs in dir.
 func (b *builder) findJob(ctx context.Context, dir string) (err error) {
 	b.tool.Env = b.user.pluginEnv()
-	if b.work, err = findWorkspace(ctx, b.tool, b.user, dir); err != nil {
+	b.work = &workspace{user: b.user, pinned: map[string]module.Version{}}
+	if err := b.work.findEngine(ctx, b.tool, dir); err != nil {
 		return err
 	}
 	named := b.work.engine
@@ -158,7 +161,10 @@ func (b *builder) plugin(ctx context.Context, flags []string, m *plugins.Manifes
 	}
 	m.Fletch, m.Package, m.Sources = fletch.Version, b.job.Path, b.linked.shared
 	path = filepath.Join(b.config.Dir, "plugin.so") // version 1.1 overwrites a job.so in the same directory, which a master may have linked
-	return path, finish(shared, path, m)
+	if err := finish(shared, path, m); err != nil {
+		return "", fmt.Errorf("finish the plugin: %w", err)
+	}
+	return path, nil
 }
 
 // compile runs go build. It leaves out debugging information, which makes the file a third smaller. Stack traces do not need it. The
@@ -175,30 +181,25 @@ func (b *builder) compile(ctx context.Context, flags []string, out, pkg string) 
 }
 
 // finish copies a shared object, and appends the manifest. It never writes to an existing file, which a master may have linked.
-func finish(shared, path string, m *plugins.Manifest) (err error) {
+func finish(shared, path string, m *plugins.Manifest) error {
 	in, err := os.Open(shared)
 	if err != nil {
-		return fmt.Errorf("finish the plugin: %w", err)
+		return err
 	}
 	defer in.Close()
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("finish the plugin: %w", err)
+		return err
 	}
-	out, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
-	if err != nil {
-		return fmt.Errorf("finish the plugin: %w", err)
-	}
-	h := sha256.New()
-	if m.Size, err = io.Copy(io.MultiWriter(out, h), in); err == nil {
+	return plugins.Create(path, 0o644, func(out *os.File) (err error) {
+		h := sha256.New()
+		if m.Size, err = io.Copy(io.MultiWriter(out, h), in); err != nil {
+			return err
+		}
 		m.SHA256 = hex.EncodeToString(h.Sum(nil))
-		var text []byte
-		if text, err = m.Append(nil); err == nil {
+		text, err := m.Append(nil)
+		if err == nil {
 			_, err = out.Write(text)
 		}
-	}
-	plugins.StartWriting(out)
-	if err = errors.Join(err, out.Close()); err != nil {
-		return fmt.Errorf("finish the plugin: %w", err)
-	}
-	return nil
+		return err
+	})
 }

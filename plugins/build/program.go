@@ -28,7 +28,7 @@ func (b *builder) fits(this *plugins.Build) bool {
 		}
 	}
 	release, _, _ := strings.Cut(this.Go, " ") // the rest lists experiments
-	if b.work.goVersion != this.Go && b.work.goVersion != release {
+	if version := b.user.env["GOVERSION"]; version != this.Go && version != release {
 		return false
 	}
 	if this.Root == "" { // built with -trimpath
@@ -36,7 +36,8 @@ func (b *builder) fits(this *plugins.Build) bool {
 	}
 	// The compiler has recorded the directories, so the plugin must be built from the same ones.
 	there, err := hashes(this.Root, b.linked.shared)
-	return err == nil && maps.Equal(there, b.linked.shared) && filepath.Clean(b.work.moduleCache) == this.ModuleCache && (!b.work.main || b.work.engine == this.Root)
+	sameCache := filepath.Clean(b.user.env["GOMODCACHE"]) == this.ModuleCache
+	return err == nil && maps.Equal(there, b.linked.shared) && sameCache && (!b.work.main || b.work.engine == this.Root)
 }
 
 // sameSettings tells whether this program would run the job as the user's settings say. A plugin uses the program's

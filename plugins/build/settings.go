@@ -17,10 +17,11 @@ import (
 
 // settings are the user's settings of the go tool, from the environment and from go env -w.
 type settings struct {
-	env         map[string]string
-	flags       []string // of GOFLAGS
-	overlay     overlay
-	overlayFile string // has the overlay for the go tool; empty if there is none
+	env           map[string]string
+	flags         []string // of GOFLAGS
+	goMod, goWork string   // of the job; empty if there is none
+	overlay       overlay
+	overlayFile   string // has the overlay for the go tool; empty if there is none
 }
 
 // compilerVariables change how all packages are compiled. The last one is GOAMD64 or GOARM64, which decides whether
@@ -47,12 +48,23 @@ func readSettings(ctx context.Context, tool *source.Tool, dir, buildDir string) 
 		return nil, err
 	}
 	s.flags = splitQuoted(s.env["GOFLAGS"])
+	s.goMod, s.goWork = file(s.env["GOMOD"]), file(s.env["GOWORK"])
 	if s.overlay, err = readOverlay(s, dir); err != nil {
 		return nil, err
 	}
 	s.overlayFile, err = s.overlay.write(buildDir)
 	return s, err
 }
+
+// file returns the path of a file that go env names, or an empty text if there is none.
+func file(name string) string {
+	if !filepath.IsAbs(name) || name == os.DevNull {
+		return ""
+	}
+	return name
+}
+
+func (s *settings) inModule() bool { return s.goMod != "" || s.goWork != "" }
 
 // values returns each value that GOFLAGS gives to a flag, such as -ldflags.
 func (s *settings) values(name string) (values []string) {
@@ -109,12 +121,9 @@ func (s *settings) ordinaryFlags() []string {
 	return s.flags
 }
 
-// ordinaryEnv returns the environment of that build for this machine.
-func (s *settings) ordinaryEnv() []string { return environment(s.ordinaryFlags()) }
-
 // vendorDir returns the directory from which the ordinary build takes other modules, or an empty text.
 func (s *settings) vendorDir() string {
-	root, mode := cmp.Or(file(s.env["GOWORK"]), file(s.env["GOMOD"])), s.last("-mod")
+	root, mode := cmp.Or(s.goWork, s.goMod), s.last("-mod")
 	if root == "" || mode != "" && mode != "vendor" {
 		return ""
 	}

@@ -109,9 +109,8 @@ func (b *builder) listStatic(ctx context.Context) (packages listing, err error) 
 // blameStatic returns a noStaticError if the job's module lacks staticPackage, and otherwise the job's own error.
 func (b *builder) blameStatic(ctx context.Context, jobErr error) error {
 	dir, _ := b.location()
-	inModule := file(b.user.env["GOMOD"]) != "" || file(b.user.env["GOWORK"]) != ""
 	_, err := listPackages(ctx, b.tool, dir, []string{staticPackage})
-	if err == nil || !inModule || ctx.Err() != nil {
+	if err == nil || !b.user.inModule() || ctx.Err() != nil {
 		return jobErr
 	}
 	return unavailable("go build can't load %s, which needs Fletch 1.10 (fletch vendor) and its modules "+

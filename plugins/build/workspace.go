@@ -22,36 +22,20 @@ import (
 // job's files are not changed. In a workspace the compiler names Fletch's packages as it does in the program fletch, wherever the
 // job's go.mod takes them from.
 type workspace struct {
-	goMod, goWork string // of the job; empty if there is none
-	goVersion     string // of the go tool there
-	moduleCache   string // where the go tool keeps other modules
-	engine        string // the directory of Fletch's module
-	main          bool   // Fletch's module is one of the job's own: no other workspace is needed
-	otherEngine   bool   // engine is not the directory that the job's go.mod names
+	user        *settings
+	engine      string // the directory of Fletch's module
+	main        bool   // Fletch's module is one of the job's own: no other workspace is needed
+	otherEngine bool   // engine is not the directory that the job's go.mod names
 
-	overlay overlay
-	pinned  map[string]module.Version // replacements, by module path
+	pinned map[string]module.Version // replacements, by module path
 }
 
 var release = regexp.MustCompile(`^go(1\.\d+(\.\d+|rc\d+|beta\d+)?)`)
 
-// findWorkspace finds the modules that the go tool uses in a directory.
-func findWorkspace(ctx context.Context, tool *source.Tool, user *settings, dir string) (*workspace, error) {
-	w := &workspace{
-		goMod:       file(user.env["GOMOD"]),
-		goWork:      file(user.env["GOWORK"]),
-		goVersion:   user.env["GOVERSION"],
-		moduleCache: user.env["GOMODCACHE"],
-		overlay:     user.overlay,
-		pinned:      map[string]module.Version{},
-	}
-	return w, w.findEngine(ctx, tool, dir)
-}
-
 // findEngine finds the directory of Fletch's module, as the go tool sees it in dir. There is none if no module requires Fletch, or if the
 // directory that replaces it is missing. A module that is hosted somewhere is downloaded if necessary.
 func (w *workspace) findEngine(ctx context.Context, tool *source.Tool, dir string) error {
-	if w.goMod == "" && w.goWork == "" {
+	if !w.user.inModule() {
 		return nil
 	}
 	var found struct {
@@ -75,38 +59,28 @@ func (w *workspace) findEngine(ctx context.Context, tool *source.Tool, dir strin
 	if ctx.Err() != nil {
 		return err
 	}
-	return terminal.Usagef("find the sources of Fletch that %s names: %w", cmp.Or(w.goMod, w.goWork), err)
-}
-
-// file returns the path of a file that go env names, or an empty text if there is none.
-func file(name string) string {
-	if !filepath.IsAbs(name) || name == os.DevNull {
-		return ""
-	}
-	return name
+	return terminal.Usagef("find the sources of Fletch that %s names: %w", cmp.Or(w.user.goMod, w.user.goWork), err)
 }
 
 // write writes the workspace to a directory and returns the path of its go.work. It returns an empty text if the job's own files
 // will do.
 func (w *workspace) write(dir string) (path string, err error) {
-	if w.main || w.goMod == "" && w.goWork == "" {
+	if w.main || !w.user.inModule() {
 		return "", nil
 	}
 	work := &modfile.WorkFile{Syntax: &modfile.FileSyntax{}}
-	modules := []string{filepath.Dir(w.goMod)}
-	if w.goWork != "" {
+	modules := []string{filepath.Dir(w.user.goMod)}
+	if w.user.goWork != "" {
 		if work, modules, err = w.own(dir); err != nil {
 			return "", err
 		}
 	}
-	versions := map[string]bool{}
 	for _, dir := range modules {
 		required, err := w.requirements(dir)
 		if err != nil {
 			return "", err
 		}
-		if version := required[engineModule]; version != "" && !versions[version] {
-			versions[version] = true
+		if version := required[engineModule]; version != "" {
 			// The directory that the job's go.mod names may be missing.
 			if err := work.AddReplace("fletch", version, w.engine, ""); err != nil {
 				return "", err
@@ -115,7 +89,7 @@ func (w *workspace) write(dir string) (path string, err error) {
 	}
 	// The workspace may not be older than its modules.
 	language := "1.26"
-	if m := release.FindStringSubmatch(w.goVersion); m != nil {
+	if m := release.FindStringSubmatch(w.user.env["GOVERSION"]); m != nil {
 		language = m[1]
 	}
 	err = work.AddGoStmt(language)
@@ -138,18 +112,18 @@ func (w *workspace) write(dir string) (path string, err error) {
 
 // own reads the job's own workspace, without its modules, whose directories it returns. It copies the checksums to dir.
 func (w *workspace) own(dir string) (work *modfile.WorkFile, modules []string, err error) {
-	text, err := os.ReadFile(w.goWork)
+	text, err := os.ReadFile(w.user.goWork)
 	if err != nil {
 		return nil, nil, err
 	}
-	if work, err = modfile.ParseWork(w.goWork, text, nil); err != nil {
+	if work, err = modfile.ParseWork(w.user.goWork, text, nil); err != nil {
 		return nil, nil, err
 	}
 	absolute := func(path string) string {
 		if filepath.IsAbs(path) {
 			return path
 		}
-		return filepath.Join(filepath.Dir(w.goWork), path)
+		return filepath.Join(filepath.Dir(w.user.goWork), path)
 	}
 	for _, use := range work.Use {
 		modules = append(modules, absolute(use.Path))
@@ -169,7 +143,7 @@ func (w *workspace) own(dir string) (work *modfile.WorkFile, modules []string, e
 	if err != nil {
 		return nil, nil, err
 	}
-	sums, err := os.ReadFile(w.goWork + ".sum")
+	sums, err := os.ReadFile(w.user.goWork + ".sum")
 	if errors.Is(err, os.ErrNotExist) {
 		return work, modules, nil
 	}
@@ -181,7 +155,7 @@ func (w *workspace) own(dir string) (work *modfile.WorkFile, modules []string, e
 
 // requirements returns the versions that the module in a directory requires, by module path.
 func (w *workspace) requirements(dir string) (map[string]string, error) {
-	path := w.overlay.actual(filepath.Join(dir, "go.mod"))
+	path := w.user.overlay.actual(filepath.Join(dir, "go.mod"))
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err

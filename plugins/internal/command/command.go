@@ -36,15 +36,22 @@ func Run(ctx context.Context, code Code, args []string) error {
 	if len(args) == 0 {
 		return errors.New("the executor's command is missing: only fletch itself starts executors")
 	}
-	switch args[0] {
-	case "serve":
-		return serve(ctx, code)
-	case "describe":
-		return answer(code, args[1:])
-	case "run":
-		return run(code, args[1:])
+	name := args[0]
+	if !Is(name) {
+		return fmt.Errorf("the executor has no command %q: it is from another version of fletch", name)
 	}
-	return fmt.Errorf("the executor has no command %q: it is from another version of fletch", args[0])
+	if name == "serve" {
+		return serve(ctx, code)
+	}
+	j, err := parsePluginJob(args[1:])
+	if err != nil {
+		return err
+	}
+	if name == "describe" { // this is describe.Job's child process
+		return describe.Answer(inherited(3, "answer"), code.load, j.file, j.sha256, j.args)
+	}
+	run(code, j)
+	return nil // not reached
 }
 
 // load checks and opens a plugin. Errors have class fault.Permanent, because another try would use the same file.
@@ -90,21 +97,8 @@ func inherited(fd int, name string) *os.File {
 	return os.NewFile(uintptr(fd), name)
 }
 
-// answer is the main function of describe.Job's child process.
-func answer(code Code, args []string) error {
-	j, err := parsePluginJob(args)
-	if err != nil {
-		return err
-	}
-	return describe.Answer(inherited(3, "answer"), code.load, j.file, j.sha256, j.args)
-}
-
 // run runs a built job in the same way as fletch run runs a package.
-func run(code Code, args []string) error {
-	j, err := parsePluginJob(args)
-	if err != nil {
-		return err
-	}
+func run(code Code, j pluginJob) {
 	local.MainWith(func(args []string) (*engine.Job, error) {
 		declare, err := code.load(j.file, j.sha256, args)
 		if err != nil {
@@ -112,5 +106,4 @@ func run(code Code, args []string) error {
 		}
 		return declare(args)
 	}, j.args)
-	return nil // not reached
 }
