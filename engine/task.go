@@ -9,7 +9,6 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/engine/plan"
-	"fletch/internal/diag/vote"
 )
 
 // Task gives a function access to the attempt that runs it. It is passed to functions that can fail, count or log. It is valid until the
@@ -41,18 +40,18 @@ func (t *Task) Warn(text string) {
 // every task of the operator calls WarnIfAll with the same topic. It consists of the operator's name and the most common text. A task that
 // can't tell, for example because it has no records, passes an empty text. In the text, {topic} stands for the topic, so that many topics
 // can share one text. An attempt keeps 16 KB of topics and 3 KB of different texts. Of further texts it keeps the part before the first semicolon.
-func (t *Task) WarnIfAll(topic, text string) { t.vote(vote.Warn, topic, text) }
+func (t *Task) WarnIfAll(topic, text string) { t.vote(false, topic, text) }
 
 // FailIfAll is like WarnIfAll, but fails the job with the text when the operator's last task ends, so nothing is
 // published. A resumed job repeats the tasks that have called it, unless their checkpoint is complete.
-func (t *Task) FailIfAll(topic, text string) { t.vote(vote.Fail, topic, text) }
+func (t *Task) FailIfAll(topic, text string) { t.vote(true, topic, text) }
 
-func (t *Task) vote(kind vote.Kind, topic, text string) {
+func (t *Task) vote(toFail bool, topic, text string) {
 	if text != "" {
 		text = t.op.String() + ": " + text
 	}
 	if !t.task.Sampled {
-		t.task.Warnings.Vote(kind, t.op.ID, topic, text)
+		t.task.Warnings.Vote(toFail, t.op.ID, topic, text)
 	}
 }
 

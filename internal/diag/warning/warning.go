@@ -54,11 +54,11 @@ func (s *Set) Add(node int, text string) {
 }
 
 // Vote adds a warning or a failure that counts only if every task of the stage votes on its topic: see vote.Votes.Add.
-func (s *Set) Vote(kind vote.Kind, node int, name, text string) {
+func (s *Set) Vote(toFail bool, node int, name, text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	votes := &s.votes
-	if kind == vote.Fail {
+	if toFail {
 		votes = &s.failures
 	}
 	votes.Add(node, url.QueryEscape(name), text)

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf8"
-
-	"fletch/internal/diag/vote"
 )
 
 // summed returns the warnings of a job whose stage 3 has the given tasks.
@@ -45,7 +43,7 @@ func TestSplit(t *testing.T) {
 	vote := func(node int, topic string, texts ...string) func(*Set) {
 		return func(s *Set) {
 			for _, text := range texts {
-				s.Vote(vote.Warn, node, topic, text)
+				s.Vote(false, node, topic, text)
 			}
 		}
 	}
@@ -76,7 +74,7 @@ func TestLimits(t *testing.T) {
 		return func(s *Set) {
 			for i := range 5000 {
 				s.Add(i%nodes, fmt.Sprint(from+i, strings.Repeat("é", 2000)))
-				s.Vote(vote.Warn, 0, fmt.Sprint(from+i), "")
+				s.Vote(false, 0, fmt.Sprint(from+i), "")
 			}
 			s.Add(nodes, "of another operator")
 			if n := len(s.Counters(0)); n > maxOfTask+2 {
@@ -102,9 +100,9 @@ func TestManyTopics(t *testing.T) {
 		task := func(n int) func(*Set) {
 			return func(s *Set) {
 				for i := range 300 {
-					s.Vote(vote.Warn, 0, fmt.Sprint("field", n, i), fmt.Sprint("no {topic}; see ", i%structs, strings.Repeat(" ", 500)))
+					s.Vote(false, 0, fmt.Sprint("field", n, i), fmt.Sprint("no {topic}; see ", i%structs, strings.Repeat(" ", 500)))
 				}
-				s.Vote(vote.Warn, 0, "a/b, c: d", fmt.Sprint("no {topic}; see ", 300%(structs+1)*(structs-1), strings.Repeat(" ", 500)))
+				s.Vote(false, 0, "a/b, c: d", fmt.Sprint("no {topic}; see ", 300%(structs+1)*(structs-1), strings.Repeat(" ", 500)))
 				size := 0
 				for name := range s.Counters(3) {
 					size += len(name)
