@@ -184,7 +184,7 @@ func (s *web) forward(w http.ResponseWriter, r *http.Request, who trust.Identity
 			http.Error(w, fmt.Sprintf("the leading master does not answer: %v", err), http.StatusServiceUnavailable)
 		},
 	}
-	proxy.ServeHTTP(serve.TimedReply(w, writeTimeout), r)
+	proxy.ServeHTTP(serve.NewTimedWriter(w, writeTimeout), r)
 }
 
 // cached responds with JSON. Many pages may poll the same URL, so callers with the same visibility share a response for cacheTTL.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -111,12 +112,8 @@ func (m *Mux) accept(ctx context.Context, g *errgroup.Group) error {
 
 // isTransient reports whether a failure to accept may be temporary.
 func isTransient(err error) bool {
-	for _, e := range []error{unix.ECONNABORTED, unix.EMFILE, unix.ENFILE, unix.ENOBUFS, unix.ENOMEM} {
-		if errors.Is(err, e) {
-			return true
-		}
-	}
-	return false
+	transient := []error{unix.ECONNABORTED, unix.EMFILE, unix.ENFILE, unix.ENOBUFS, unix.ENOMEM}
+	return slices.ContainsFunc(transient, func(e error) bool { return errors.Is(err, e) })
 }
 
 // dispatch finds out the protocol of a connection and passes it on.

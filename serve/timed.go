@@ -1,7 +1,6 @@
 package serve
 
 import (
-	"io"
 	"net/http"
 	"slices"
 	"time"
@@ -9,7 +8,7 @@ import (
 
 // TimedWriter writes a long reply. It aborts the reply if the client does not read a portion within the limit.
 type TimedWriter struct {
-	w       io.Writer
+	http.ResponseWriter
 	control *http.ResponseController
 	limit   time.Duration
 }
@@ -27,7 +26,7 @@ func (t TimedWriter) Write(p []byte) (written int, err error) {
 		if err := t.control.SetWriteDeadline(time.Now().Add(t.limit)); err != nil {
 			return written, err
 		}
-		n, err := t.w.Write(portion)
+		n, err := t.ResponseWriter.Write(portion)
 		if written += n; err != nil {
 			return written, err
 		}
@@ -43,18 +42,5 @@ func (t TimedWriter) Flush() error {
 	return t.control.Flush()
 }
 
-// TimedReply returns a reply that is aborted if the client does not read a portion within the limit. It is for handlers that copy a long reply, such as
-// proxies.
-func TimedReply(w http.ResponseWriter, limit time.Duration) http.ResponseWriter {
-	return timedReply{w, NewTimedWriter(w, limit)}
-}
-
-type timedReply struct {
-	http.ResponseWriter
-	out TimedWriter
-}
-
-func (r timedReply) Write(p []byte) (int, error) { return r.out.Write(p) }
-
-// FlushError is for http.ResponseController.
-func (r timedReply) FlushError() error { return r.out.Flush() }
+// FlushError is for http.ResponseController, with which proxies flush.
+func (t TimedWriter) FlushError() error { return t.Flush() }

@@ -62,6 +62,6 @@ func (g *Gateway) Run(ctx context.Context) error {
 			http.Error(w, "this page belongs to whoever has started it: open the address that fletch dashboard has printed", http.StatusUnauthorized)
 			return
 		}
-		proxy.ServeHTTP(serve.TimedReply(w, writeTimeout), r)
+		proxy.ServeHTTP(serve.NewTimedWriter(w, writeTimeout), r)
 	})))
 }
