@@ -54,18 +54,16 @@ func (m *RateGrants) Plain() ratelimit.Grants {
 	return g
 }
 
-func ratePausesOf(pauses []ratelimit.Pause) (list []*RatePause) {
-	for _, p := range pauses {
-		list = append(list, &RatePause{Bucket: uint64(p.Bucket), ForNanos: int64(p.For)})
-	}
-	return list
+func ratePausesOf(pauses []ratelimit.Pause) []*RatePause {
+	return Each(pauses, func(p ratelimit.Pause) *RatePause {
+		return &RatePause{Bucket: uint64(p.Bucket), ForNanos: int64(p.For)}
+	})
 }
 
-func plainPauses(list []*RatePause) (pauses []ratelimit.Pause) {
-	for _, p := range atMost(list, ratelimit.MaxPauses) {
-		pauses = append(pauses, ratelimit.Pause{Bucket: ratelimit.Bucket(p.GetBucket()), For: time.Duration(p.GetForNanos())})
-	}
-	return pauses
+func plainPauses(list []*RatePause) []ratelimit.Pause {
+	return Each(atMost(list, ratelimit.MaxPauses), func(p *RatePause) ratelimit.Pause {
+		return ratelimit.Pause{Bucket: ratelimit.Bucket(p.GetBucket()), For: time.Duration(p.GetForNanos())}
+	})
 }
 
 // atMost returns the first n elements of a list, without the memory of the others.
