@@ -37,7 +37,8 @@ type Writer struct {
 
 // NewWriter returns a writer for the journal of the job with an ID.
 func NewWriter(job string) *Writer {
-	return &Writer{job: job, Describe: func(j *state.Job, now time.Time) report.Job { return view.Job(j, nil, now) }}
+	describe := func(j *state.Job, now time.Time) report.Job { return view.Job(j, nil, now) }
+	return &Writer{job: job, Describe: describe, frequent: map[int]*tally{}}
 }
 
 // Append appends the lines about a command to dst. changes are what the command did to the job, in order; none if it was refused, for the reason err.

@@ -27,9 +27,6 @@ func (w *Writer) count(r *plan.Result) {
 	for _, s := range r.Shuffles {
 		t := w.frequent[s.Exchange]
 		if t == nil {
-			if w.frequent == nil {
-				w.frequent = map[int]*tally{}
-			}
 			t = &tally{keys: map[string]float64{}}
 			w.frequent[s.Exchange] = t
 		}
