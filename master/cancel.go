@@ -18,8 +18,7 @@ func (l *leader) cancelCommit(ctx context.Context, c state.Cancel, refused error
 	if err := l.do(ctx, func() { taken = l.lead.CancelCommit(c) }); err != nil {
 		return err
 	}
-	late := time.NewTimer(rollbackWait)
-	defer late.Stop()
+	late := time.After(rollbackWait)
 	for {
 		changed := l.replica.Changed()
 		j := l.replica.Job(c.Job)
@@ -35,7 +34,7 @@ func (l *leader) cancelCommit(ctx context.Context, c state.Cancel, refused error
 		}
 		select {
 		case <-changed:
-		case <-late.C:
+		case <-late:
 			return fault.WithClass(fault.Fenced, fmt.Errorf("the commit of job %s is decided, and under way: the job is cancelled only if it rolls back", c.Job))
 		case <-l.ctx.Done():
 			return l.notLeader()

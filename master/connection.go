@@ -1,6 +1,7 @@
 package master
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -24,9 +25,11 @@ type workersServer struct {
 // helloTimeout is how long a worker may take to introduce itself.
 const helloTimeout = 10 * time.Second
 
-// connection is one stream of a worker.
+// connection is one stream of a worker. It implements lead.Stream.
 type connection struct {
-	*outbox
+	// outbox holds messages until the stream takes them, so the leader's loop never waits for a slow worker.
+	outbox *queue.Queue[*api.MasterMessage]
+	cancel func(error) // ends the connection
 	// The leader's loop owns the fields below.
 	known *lead.Connection // nil until the loop has handled the worker's Hello
 	ended error            // why the stream has ended; nil before
@@ -43,7 +46,7 @@ func (s *workersServer) Connect(stream api.Workers_ConnectServer) error {
 	defer cancel(nil)
 	stopping := context.AfterFunc(l.ctx, func() { cancel(l.notLeader()) })
 	defer stopping()
-	c := &connection{outbox: newOutbox(cancel)}
+	c := &connection{outbox: queue.New[*api.MasterMessage](), cancel: cancel}
 	late := time.AfterFunc(helloTimeout, func() { cancel(errors.New("the worker sent no Hello in time")) })
 	defer late.Stop()
 	go func() { cancel(l.receive(ctx, stream, c, late)) }()
@@ -52,8 +55,8 @@ func (s *workersServer) Connect(stream api.Workers_ConnectServer) error {
 	defer beats.Stop()
 	for {
 		select {
-		case <-c.Ready():
-			for _, m := range c.Take() {
+		case <-c.outbox.Ready():
+			for _, m := range c.outbox.Take() {
 				if err := l.shared.send(stream, m); err != nil {
 					cancel(err)
 				}
@@ -143,19 +146,8 @@ func (l *leader) register(ctx context.Context, c *connection, hello *api.Hello) 
 	if err != nil {
 		return err
 	}
-	select {
-	case err := <-registered:
-		return err
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-}
-
-// outbox holds the messages for one worker until its stream takes them, so the leader's loop never waits for a slow
-// worker. It implements lead.Stream.
-type outbox struct {
-	*queue.Queue[*api.MasterMessage]
-	cancel func(error) // ends the connection
+	refusal, err := await(ctx, l, registered)
+	return cmp.Or(err, refusal)
 }
 
 // maxWaiting is how many messages may wait. A worker is told a few messages for each slot and job. One that falls further
@@ -164,16 +156,12 @@ const maxWaiting = 100_000
 
 var errSlow = fault.WithClass(fault.Retryable, errors.New("the worker does not read its orders"))
 
-func newOutbox(cancel func(error)) *outbox {
-	return &outbox{Queue: queue.New[*api.MasterMessage](), cancel: cancel}
-}
-
 // Send implements lead.Stream.
-func (o *outbox) Send(m *api.MasterMessage) {
-	if o.Put(m) > maxWaiting {
-		o.cancel(errSlow)
+func (c *connection) Send(m *api.MasterMessage) {
+	if c.outbox.Put(m) > maxWaiting {
+		c.cancel(errSlow)
 	}
 }
 
 // Close implements lead.Stream.
-func (o *outbox) Close(why error) { o.cancel(why) }
+func (c *connection) Close(why error) { c.cancel(why) }

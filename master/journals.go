@@ -44,9 +44,6 @@ func (m *Master) archiveConfig() archive.Config {
 	}
 }
 
-// ended returns the journal of a job that has ended.
-func (m *Master) ended(job string) (io.ReadCloser, error) { return m.archive.Read(job) }
-
 // fetchLogs calls add with each line that a job has logged. The leader asks the workers, and the other masters ask the leader. On the last try, it
 // skips workers that do not answer.
 func (m *Master) fetchLogs(ctx context.Context, job string, last bool, add func(journal.LogLine) error) error {
@@ -109,9 +106,7 @@ func (m *Master) journal(ctx context.Context, job string) (*archive.Excerpt, err
 	m.journalSearches.Store(job, time.Now())
 	for _, address := range m.others() {
 		if m.adopt(ctx, address, job) == nil {
-			if p != nil {
-				p.Close() //nolint:errcheck // it was only read
-			}
+			closed(p) //nolint:errcheck // it was only read
 			return m.archive.Read(job)
 		}
 	}

@@ -84,8 +84,7 @@ func (m *Master) run(ctx context.Context, term uint64) error {
 
 // loop owns the leader.
 func (l *leader) loop() error {
-	ticks := time.NewTicker(lead.TickInterval)
-	defer ticks.Stop()
+	ticks := time.Tick(lead.TickInterval)
 	demand := time.Tick(time.Second) // less often, because it looks at every task
 	for {
 		changed := l.replica.Changed()
@@ -96,7 +95,7 @@ func (l *leader) loop() error {
 			l.drain()
 		case <-changed:
 		case <-wake:
-		case <-ticks.C:
+		case <-ticks:
 			l.lead.Tick(time.Now())
 			l.reencryptSecrets()
 			l.metrics.setJobs(l.lead.Jobs())

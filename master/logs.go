@@ -107,7 +107,7 @@ func (l *leader) passLogs(ctx context.Context, r *api.JobLogsRequest, all bool, 
 		return err
 	}
 	g, ctx := errgroup.WithContext(ctx)
-	logs := &jobLogs{leader: l, request: r, submitted: submitted, all: all, receiver: send}
+	logs := &jobLogs{leader: l, request: r, all: all, receiver: send}
 	g.Go(func() error {
 		for asked := map[string]bool{}; ; {
 			last := logs.last()
@@ -130,12 +130,11 @@ func (l *leader) passLogs(ctx context.Context, r *api.JobLogsRequest, all bool, 
 
 // jobLogs sends the log of one job to a client.
 type jobLogs struct {
-	leader    *leader
-	request   *api.JobLogsRequest
-	submitted time.Time  // when the job was submitted
-	all       bool       // see passLogs
-	sending   sync.Mutex // receiver takes one line at a time
-	receiver  func(*api.LogLine) error
+	leader   *leader
+	request  *api.JobLogsRequest
+	all      bool       // see passLogs
+	sending  sync.Mutex // receiver takes one line at a time
+	receiver func(*api.LogLine) error
 }
 
 // workersSince returns the workers that may have a log of a job: all except those that were lost before it was submitted.

@@ -19,6 +19,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"os"
@@ -33,6 +34,7 @@ import (
 
 	"fletch/api"
 	"fletch/internal/auth/trust"
+	"fletch/internal/coord/backoff"
 	"fletch/internal/sys/kube"
 	"fletch/internal/text/logtext"
 	"fletch/master/archive"
@@ -95,9 +97,7 @@ func (c Config) withDefaults() (Config, error) {
 		}
 	}
 	c.LostAfter = cmp.Or(c.LostAfter, 10*time.Second)
-	if c.Log == nil {
-		c.Log = slog.New(slog.DiscardHandler)
-	}
+	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
 	return c, errors.Join(errs...)
 }
 
@@ -128,12 +128,11 @@ type Master struct {
 	tracer          *traces.Tracer // nil if there is no collector
 	decisions       *decisionLog
 	plugins         *plugins.Store
-	program         program
+	storingProgram  atomic.Bool // see program.go
 	space           space
 	retention       *retention
 	builds          builds
 	peers           peers
-	pid             int64
 	metrics         *metrics
 	dirRemoved      chan error // receives the error that ends Run if the data directory is gone; never closed
 
@@ -157,12 +156,13 @@ func New(config Config) (*Master, error) {
 	config.Log = slog.New(slog.NewMultiHandler(config.Log.Handler(), logtext.New(decisions.add)))
 	m := &Master{
 		config: config, decisions: decisions, peers: peers{creds: config.Credentials}, mux: serve.NewMux(listener, config.Credentials),
-		metrics: newMetrics(), pid: int64(os.Getpid()), dirRemoved: make(chan error, 1), pingTimeout: 500 * time.Millisecond,
+		metrics: newMetrics(), dirRemoved: make(chan error, 1), pingTimeout: 500 * time.Millisecond,
 		space: space{jobEnded: make(chan struct{}, 1)}, retention: newRetention(),
 	}
 	m.address = cmp.Or(config.Address, listener.Addr().String())
 	if config.Traces != "" {
-		m.tracer, err = traces.New(context.Background(), traces.Config{Collector: config.Traces, Cluster: config.Cluster, Log: config.Log, Journal: m.ended})
+		read := func(job string) (io.ReadCloser, error) { return m.archive.Read(job) }
+		m.tracer, err = traces.New(context.Background(), traces.Config{Collector: config.Traces, Cluster: config.Cluster, Log: config.Log, Journal: read})
 		if err != nil {
 			return nil, errors.Join(err, listener.Close())
 		}
@@ -204,9 +204,7 @@ func (m *Master) Run(ctx context.Context) error {
 		api.RegisterWorkersServer(server, &workersServer{Master: m})
 	}
 
-	archiving, stop := context.WithCancel(context.WithoutCancel(ctx)) // the archive ends after the replica
-	archived := make(chan error, 1)
-	go func() { archived <- m.archive.Run(archiving) }()
+	stopArchive := backoff.Go(context.WithoutCancel(ctx), m.archive.Run) // the archive ends after the replica
 
 	g, inner := errgroup.WithContext(ctx)
 	g.Go(func() error { return m.mux.Run(inner) })
@@ -240,8 +238,8 @@ func (m *Master) Run(ctx context.Context) error {
 	g.Go(func() error { return serve.GRPC(inner, m.mux.GRPC(), byCertificate) })
 	g.Go(func() error { return serve.GRPC(inner, m.mux.UnauthenticatedGRPC(), byToken) })
 	err := g.Wait()
-	stop()
-	err = errors.Join(err, <-archived, m.peers.close())
+	stopArchive()
+	err = errors.Join(err, m.peers.close())
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		return nil
 	}

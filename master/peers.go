@@ -3,6 +3,7 @@ package master
 import (
 	"context"
 	"errors"
+	"os"
 	"strings"
 	"sync"
 
@@ -96,7 +97,7 @@ func (m *Master) ask(ctx context.Context, masters []*api.Master) {
 	var wait sync.WaitGroup
 	for _, master := range masters {
 		if master.GetId() == m.config.ID {
-			master.Pid, master.Reachable = m.pid, true
+			master.Pid, master.Reachable = int64(os.Getpid()), true
 			continue
 		}
 		wait.Go(func() {
@@ -124,7 +125,7 @@ func (m *Master) ping(ctx context.Context, address string, options ...grpc.CallO
 // Ping returns this master's identity, term and version.
 func (s *clusterServer) Ping(context.Context, *api.PingRequest) (*api.PingReply, error) {
 	return &api.PingReply{
-		Id: s.config.ID, Cluster: s.config.Cluster, Pid: s.pid, Term: s.replica.Term(), Version: latestVersion, Generation: s.replica.Generation(),
-		Protocol: api.Protocol, Lookups: true, Outputs: true, Tokens: true,
+		Id: s.config.ID, Cluster: s.config.Cluster, Pid: int64(os.Getpid()), Term: s.replica.Term(), Version: latestVersion,
+		Generation: s.replica.Generation(), Protocol: api.Protocol, Lookups: true, Outputs: true, Tokens: true,
 	}, nil
 }

@@ -252,9 +252,14 @@ func (m *Master) open(sha256 string) (*os.File, error) {
 	return os.Open(path)
 }
 
-// chunks sends one of this master's plugins in portions.
-func (m *Master) chunks(sha256 string, send func(*api.PluginChunk) error) error {
-	f, err := m.open(sha256)
+// GetPlugin sends a plugin. If this master lacks it, it fetches the plugin from another master first.
+func (s *clusterServer) GetPlugin(r *api.GetPluginRequest, stream grpc.ServerStreamingServer[api.PluginChunk]) error {
+	if _, ok := s.file(r.GetSha256()); !ok && !r.GetLocal() {
+		if err := s.fetchPlugin(stream.Context(), r.GetSha256()); err != nil {
+			return err
+		}
+	}
+	f, err := s.open(r.GetSha256())
 	if err != nil {
 		return err
 	}
@@ -263,17 +268,7 @@ func (m *Master) chunks(sha256 string, send func(*api.PluginChunk) error) error 
 	if err != nil {
 		return err
 	}
-	return api.SendPlugin(sha256, info.Size(), f, send)
-}
-
-// GetPlugin sends a plugin. If this master lacks it, it fetches the plugin from another master first.
-func (s *clusterServer) GetPlugin(r *api.GetPluginRequest, stream grpc.ServerStreamingServer[api.PluginChunk]) error {
-	if _, ok := s.file(r.GetSha256()); !ok && !r.GetLocal() {
-		if err := s.fetchPlugin(stream.Context(), r.GetSha256()); err != nil {
-			return err
-		}
-	}
-	return s.chunks(r.GetSha256(), stream.Send)
+	return api.SendPlugin(r.GetSha256(), info.Size(), f, stream.Send)
 }
 
 // fetchPlugin gets a plugin from any master that has it.

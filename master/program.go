@@ -3,16 +3,12 @@ package master
 import (
 	"context"
 	"os"
-	"sync/atomic"
 
 	"fletch/plugins"
 )
 
 // Most jobs name the same program that the masters run, which needs no upload. The master serves its own executable at once, and copies
 // it to its store in the background, because it may run another program after a restart.
-
-// program is the state of that copy.
-type program struct{ storing atomic.Bool }
 
 // ownProgram returns the SHA-256 of this master's program. If that can't be read, workers can't fetch it either, and say so.
 func ownProgram() string {
@@ -28,15 +24,15 @@ func (m *Master) file(sha256 string) (path string, ok bool) {
 	if own, err := plugins.ThisSum(); err != nil || own != sha256 {
 		return "", false
 	}
-	if m.program.storing.CompareAndSwap(false, true) {
+	if m.storingProgram.CompareAndSwap(false, true) {
 		err := m.peers.background(func() {
-			defer m.program.storing.Store(false)
+			defer m.storingProgram.Store(false)
 			if err := m.storeProgram(sha256); err != nil {
 				m.config.Log.Warn("could not store this program for jobs, which need it after an upgrade", "error", err)
 			}
 		})
 		if err != nil { // this master is stopping
-			m.program.storing.Store(false)
+			m.storingProgram.Store(false)
 			return "", false
 		}
 	}

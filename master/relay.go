@@ -1,6 +1,7 @@
 package master
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -41,11 +42,7 @@ func (m *Master) replicatePlugin(first *api.PluginChunk, stream pluginStream) er
 			r.add(chunk, err)
 			return chunk, err
 		}))
-		if err == nil {
-			r.add(nil, io.EOF) // Put may not have read up to the end
-		} else {
-			r.add(nil, err)
-		}
+		r.add(nil, cmp.Or(err, io.EOF)) // Put may not have read up to the end
 		return err
 	})
 	g.Go(func() error { return m.quorum(ctx, sha256, r.send) })

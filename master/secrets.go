@@ -76,10 +76,8 @@ func (l *leader) decrypt(j *state.Job) (secrets []byte, current bool, err error)
 
 // reencryptSecrets encrypts the secrets of jobs again if the cluster has a new key, and forgets those that no job needs any more.
 func (l *leader) reencryptSecrets() {
-	var active []*state.Job
-	l.Read(func(s *state.Machine) { active = append(s.Active(), s.Leftovers()...) })
 	needed := map[string][]byte{}
-	for _, j := range active {
+	for _, j := range l.liveJobs() {
 		if len(j.Environment.Encrypted) == 0 {
 			continue
 		}

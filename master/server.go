@@ -1,6 +1,7 @@
 package master
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -128,8 +129,7 @@ func (s *clusterServer) WatchJob(r *api.GetJobRequest, stream grpc.ServerStreami
 	if err != nil {
 		return err
 	}
-	ticks := time.NewTicker(watchInterval)
-	defer ticks.Stop()
+	ticks := time.Tick(watchInterval)
 	var ended bool
 	for {
 		j, err := l.job(ctx, r.GetId(), true)
@@ -148,7 +148,7 @@ func (s *clusterServer) WatchJob(r *api.GetJobRequest, stream grpc.ServerStreami
 				break
 			}
 			select {
-			case <-ticks.C:
+			case <-ticks:
 				tick = true
 			case <-changed:
 			case <-ctx.Done():
@@ -171,13 +171,12 @@ func (s *clusterServer) ListJobs(ctx context.Context, r *api.ListJobsRequest) (*
 	if err != nil {
 		return nil, err
 	}
-	limit := int(r.GetLimit())
-	if limit <= 0 {
-		limit = 100
-	}
-	jobs, total := l.list(ctx, limit, r.GetActive())
+	jobs, total := l.list(ctx, listLimit(r.GetLimit()), r.GetActive())
 	return &api.ListJobsReply{Jobs: jobs, Total: int32(total)}, nil
 }
+
+// listLimit returns how many entries a list has at most: as many as requested, or else 100.
+func listLimit(requested int32) int { return cmp.Or(max(int(requested), 0), 100) }
 
 func (m *Master) list(ctx context.Context, limit int, active bool) (jobs []*api.Job, total int) {
 	all, older := m.latest(ctx, limit, active)
@@ -303,14 +302,10 @@ func (s *clusterServer) Audit(ctx context.Context, r *api.AuditRequest) (*api.Au
 	if _, err := s.confirmedLeader(ctx); err != nil {
 		return nil, err
 	}
-	limit := int(r.GetLimit())
-	if limit <= 0 {
-		limit = 100
-	}
 	var entries []state.AuditEntry
 	s.replica.Read(func(m *state.Machine) { entries = m.Audit() })
 	reply := &api.AuditReply{}
-	for i := len(entries) - 1; i >= 0 && len(reply.Entries) < limit; i-- {
+	for i := len(entries) - 1; i >= 0 && len(reply.Entries) < listLimit(r.GetLimit()); i-- {
 		e := entries[i]
 		reply.Entries = append(reply.Entries, &api.AuditEntry{TimeUnixNanos: e.At.UnixNano(), User: e.User, Action: e.Action, Subject: e.Subject})
 	}

@@ -131,9 +131,7 @@ func (m *Master) freeForLog(bytes int64) bool {
 
 // tendDisk keeps the reserve filled and removes what no job needs, until ctx ends.
 func (m *Master) tendDisk(ctx context.Context) {
-	ticks, collections := time.NewTicker(tidyInterval), time.NewTicker(collectInterval)
-	defer ticks.Stop()
-	defer collections.Stop()
+	ticks, collections := time.Tick(tidyInterval), time.Tick(collectInterval)
 	for said := ""; ; {
 		var problem string
 		if err := m.tidy(); err != nil {
@@ -148,9 +146,9 @@ func (m *Master) tendDisk(ctx context.Context) {
 		}
 		said = problem
 		select {
-		case <-ticks.C:
+		case <-ticks:
 		case <-m.space.jobEnded:
-		case <-collections.C:
+		case <-collections:
 			m.collectUploads()
 		case <-ctx.Done():
 			return

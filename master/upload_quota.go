@@ -23,7 +23,7 @@ const maxArriving = 4
 // openLedger makes the uploads that jobs need count for their users.
 func (l *leader) openLedger() {
 	l.uploads.mu.claims = map[string]claims{}
-	for _, j := range l.jobsWithUploads() {
+	for _, j := range l.liveJobs() {
 		for _, sum := range uploadsOf(j.Code, j.Environment.Files) {
 			if size, stored := l.plugins.Size(sum); stored {
 				l.uploads.claimLocked(j.Owner(), sum, size, true).used = time.Now() // nobody else has the leader yet
@@ -32,7 +32,8 @@ func (l *leader) openLedger() {
 	}
 }
 
-func (l *leader) jobsWithUploads() (jobs []*state.Job) {
+// liveJobs returns the jobs that are active or have leftovers. Only these need their uploads and secrets.
+func (l *leader) liveJobs() (jobs []*state.Job) {
 	l.Read(func(s *state.Machine) { jobs = append(s.Active(), s.Leftovers()...) })
 	return jobs
 }
@@ -40,7 +41,7 @@ func (l *leader) jobsWithUploads() (jobs []*state.Job) {
 // neededBy returns the uploads that the jobs of a user need.
 func (l *leader) neededBy(user string) map[string]bool {
 	needed := map[string]bool{}
-	for _, j := range l.jobsWithUploads() {
+	for _, j := range l.liveJobs() {
 		if j.Owner() == user {
 			needed[j.Code.Plugin], needed[j.Code.Program], needed[j.Environment.Files] = true, true, true
 		}

@@ -13,8 +13,8 @@ import (
 	"log/slog"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -102,14 +102,13 @@ func Open(config Config) (*Archive, error) {
 		return nil, fmt.Errorf("open the jobs' journals: %w", err)
 	}
 	for _, f := range files {
-		if filepath.Ext(f.Name()) != journalSuffix {
+		job, isJournal := strings.CutSuffix(f.Name(), journalSuffix)
+		if !isJournal {
 			continue
 		}
-		e, err := openEntry(filepath.Join(config.Dir, f.Name()))
-		if err != nil {
+		if err := a.ensureLocked(job).openLocked(); err != nil { // nobody else has the archive yet
 			return nil, fmt.Errorf("open the jobs' journals: %w", err)
 		}
-		a.mu.jobs[e.job] = e
 	}
 	return a, nil
 }
@@ -156,21 +155,20 @@ const (
 )
 
 // Run writes the journals until ctx ends.
-func (a *Archive) Run(ctx context.Context) error {
+func (a *Archive) Run(ctx context.Context) {
 	stopFetching := backoff.Go(ctx, a.fetchLogs)
 	defer stopFetching()
 	a.missingLogs()
-	prune := time.NewTicker(pruneInterval)
-	defer prune.Stop()
+	prune := time.Tick(pruneInterval)
 	for {
 		select {
 		case <-a.observed.Ready():
 			a.write(a.observed.Take())
-		case <-prune.C:
+		case <-prune:
 			a.prune(time.Now())
 		case <-ctx.Done():
 			a.write(a.observed.Take())
-			return nil
+			return
 		}
 		select {
 		case <-time.After(batchDelay): // lets entries accumulate

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/internal/control/planlog"
+	"fletch/internal/coord/backoff"
 	"fletch/internal/plan"
 	"fletch/master/journal"
 	"fletch/master/state"
@@ -77,15 +78,7 @@ func start(t *testing.T, config Config) *master {
 }
 
 func (m *master) run(t *testing.T) {
-	ctx, cancel := context.WithCancel(t.Context())
-	ended := make(chan error, 1)
-	go func() { ended <- m.Run(ctx) }()
-	m.stop = func() {
-		cancel()
-		if err := <-ended; err != nil {
-			t.Error(err)
-		}
-	}
+	m.stop = backoff.Go(t.Context(), m.Run)
 }
 
 // restart opens the archive again. The machine stays as it is, as if its snapshot had everything.

@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 
 	"fletch/master/journal"
@@ -57,14 +56,6 @@ type mark struct {
 }
 
 const marked = "written"
-
-// openEntry opens a journal that an earlier process has left.
-func openEntry(path string) (*entry, error) {
-	e := newEntry(filepath.Dir(path), strings.TrimSuffix(filepath.Base(path), journalSuffix))
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return e, e.openLocked()
-}
 
 // openLocked continues with what the file has, and cuts off what a crash left unfinished.
 func (e *entry) openLocked() (err error) {
