@@ -82,7 +82,7 @@ func WriteJSON(t reflect.Type, options []sink.Option, by []string) (*batch.RowCo
 // Mistake returns the error of a form's codec, unless From and To report it because no form has the type.
 func Mistake(t reflect.Type, err error) error {
 	if _, plain := batch.RowCodecOf(t); plain != nil {
-		return nil
+		return nil //nolint:nilerr // From and To report it
 	}
 	return err
 }

@@ -115,7 +115,7 @@ func (s *Scan) checkSize(ctx context.Context, store Store, f *File) error {
 	}
 	info, err := vfs.Stat(name)
 	if err != nil || info.Size() == f.Size {
-		return nil //nolint:nilerr // a task reports a missing file
+		return nil // a task reports a missing file
 	}
 	file, err := openLocal(ctx, name) // it explains a pointer of Git LFS
 	if err != nil {
