@@ -33,7 +33,8 @@ func checkedAbsolute(what, name string) (string, error) {
 }
 
 // AbsoluteOutputs makes the paths of a graph's sinks and saved results independent of the working directory. It does not change URLs or -.
-func AbsoluteOutputs(g *plan.Graph) (err error) {
+func AbsoluteOutputs(g *plan.Graph) error {
+	var err error
 	for i := range g.Nodes {
 		n := &g.Nodes[i]
 		if n.Calls != nil {
