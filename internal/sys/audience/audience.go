@@ -42,10 +42,7 @@ func Create(path string, flag int, models []string) (vfs.File, error) {
 	flag |= os.O_CREATE | os.O_EXCL
 	var limits []group
 	for _, model := range models {
-		more, err := limitsOf(model, filepath.Dir(path))
-		if limits = append(limits, more...); err != nil {
-			limits = append(limits, nobody)
-		}
+		limits = append(limits, limitsOf(model, filepath.Dir(path))...)
 	}
 	switch limits = slices.Compact(limits); {
 	case len(limits) == 0:
@@ -56,25 +53,25 @@ func Create(path string, flag int, models []string) (vfs.File, error) {
 	return createFor(limits[0], path, flag)
 }
 
-// limitsOf returns the groups that a reader of a model must be in. It ignores the directories that protect dir too.
-// It bypasses package vfs, because only the operating system has permissions.
-func limitsOf(model, dir string) (limits []group, _ error) {
+// limitsOf returns the groups that a reader of a model must be in, or nobody if it can't tell. It ignores the
+// directories that protect dir too. It bypasses package vfs, because only the operating system has permissions.
+func limitsOf(model, dir string) (limits []group) {
 	dir, _, err := resolve(dir)
 	if !filepath.IsAbs(model) {
 		info, err := os.Stat(dir)
 		if err != nil {
-			return nil, err
+			return []group{nobody}
 		}
-		return []group{groupOf(dir, info, write)}, nil
+		return []group{groupOf(dir, info, write)}
 	}
 	path, isModel, failed := resolve(model)
-	if err = errors.Join(err, failed); err != nil {
-		return nil, err
+	if err != nil || failed != nil {
+		return []group{nobody}
 	}
 	for ; path != "/" && !strings.HasPrefix(dir+"/", path+"/"); path = filepath.Dir(path) {
 		info, err := os.Stat(path)
 		if err != nil {
-			return nil, err
+			return []group{nobody}
 		}
 		var needed fs.FileMode
 		if info.IsDir() {
@@ -88,7 +85,7 @@ func limitsOf(model, dir string) (limits []group, _ error) {
 			limits = append(limits, groupOf(path, info, needed))
 		}
 	}
-	return limits, nil
+	return limits
 }
 
 // resolve returns the real path of a file, or else of the closest existing directory above it.
