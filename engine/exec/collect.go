@@ -184,7 +184,9 @@ func (c *collector) flush() {
 	n := c.n
 	c.n, c.taken, c.bytes = 0, 0, 0
 	c.pass(n)
-	c.ended()
+	if c.exact != nil {
+		c.task.AbortOn(c.exact.writeIfFull())
+	}
 }
 
 func (c *collector) pass(n int) {
@@ -193,10 +195,4 @@ func (c *collector) pass(n int) {
 		c.take(c.recs.First, n)
 	}
 	c.recs.used(n)
-}
-
-func (c *collector) ended() {
-	if c.exact != nil {
-		c.task.AbortOn(c.exact.writeIfFull())
-	}
 }

@@ -56,7 +56,7 @@ func (w *writer) CompareColumns(name string, part *io.SectionReader) (none colum
 		}
 		for i, cell := range row[:min(len(row), len(header))] {
 			if cell != "" && !meansNoValue(cell) {
-				values[header[i]] = append(values[header[i]], withoutQuote(cell))
+				values[header[i]] = append(values[header[i]], strings.TrimPrefix(cell, "'")) // see InertFormulas
 			}
 		}
 	}
@@ -77,10 +77,7 @@ func (w *writer) CompareColumns(name string, part *io.SectionReader) (none colum
 	return sample.Changes(), nil
 }
 
-// withoutQuote removes what InertFormulas may have put before a cell.
-func withoutQuote(cell string) string { return strings.TrimPrefix(cell, "'") }
-
-// bareName also removes what other programs put around the name of a column.
+// bareName removes what InertFormulas and other programs put around the name of a column.
 func bareName(name string) string { return strings.Trim(name, content.Mark+`"' `) }
 
 // comparedFields returns the writer's columns. Those of a nullable struct that the header lacks count as nullable.

@@ -41,11 +41,9 @@ func (m Manifest) CheckColumns(loc plan.Location, sizes Sizes) error {
 func kindsOf(members []string) map[string]string {
 	kinds := map[string]string{}
 	for _, member := range members {
-		name, kind := member, ""
 		if i := strings.LastIndexByte(member, ':'); i >= 0 {
-			name, kind = member[:i], member[i+1:]
+			kinds[member[:i]] = member[i+1:]
 		}
-		kinds[name] = kind
 	}
 	return kinds
 }
