@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"fletch/internal/coord/backoff"
 	"fletch/master/archive"
 	"fletch/master/state"
 )
@@ -121,7 +122,7 @@ func TestJournalsAfterRestart(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			stop := start(a.Run)
+			stop := backoff.Go(t.Context(), a.Run)
 			c.run("m1", Config{Archive: a})
 			c.fill(fmt.Sprintf("job-%d", run), 60)
 			check := func(want bool) {
@@ -150,9 +151,7 @@ func TestJournalsAfterRestart(t *testing.T) {
 				check(true)
 			}
 			c.stop("m1")
-			if err := stop(); err != nil {
-				t.Error(err)
-			}
+			stop()
 		}
 	})
 }
