@@ -110,14 +110,18 @@ func TestIgnoredConditionsNeedASingleWriter(t *testing.T) {
 	}
 }
 
+// TestNewDirectoryWithIgnoredConditions needs no option, because the job reads its commit back.
 func TestNewDirectoryWithIgnoredConditions(t *testing.T) {
-	for options, want := range map[string]int{"": 1, "?single_writer=true": 0} {
+	for _, options := range []string{"", "?single_writer=true"} {
 		l := newLake(t, "directory")
 		l.ignoreConditions()
 		in := engine.FromSlice(newJob(), rows("a1"))
 		jsonio.Write(in, l.root+options)
-		if result := must(local.Run(t.Context(), in.Job(), local.Config{})); len(result.Warnings) != want {
+		if result := must(local.Run(t.Context(), in.Job(), local.Config{})); len(result.Warnings) > 0 {
 			t.Errorf("with %q, the job says %q", options, result.Warnings)
+		}
+		if got := must(local.Collect(t.Context(), jsonio.Read[row](newJob(), l.root))); !slices.Equal(got, rows("a1")) {
+			t.Errorf("with %q, the output has %v", options, got)
 		}
 	}
 }
