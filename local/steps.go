@@ -94,10 +94,12 @@ func (o *ownOutput) Cleanup(context.Context) error {
 	return nil
 }
 
-// begin waits for the probe of the outputs' stores, and begins the outputs.
+// begin begins the outputs, and waits for the probe of their stores.
 func (p *prepared) begin(ctx context.Context) error {
-	if err := p.probe.Wait(); err != nil {
-		return err
+	if p.probe.Refuses { // otherwise the two overlap, which saves round trips
+		if err := p.probe.Wait(); err != nil {
+			return err
+		}
 	}
 	if err := p.retry(ctx, "begin the outputs", 0, func() error { return p.steps.Begin(ctx) }); err != nil {
 		return err
@@ -105,7 +107,7 @@ func (p *prepared) begin(ctx context.Context) error {
 	if p.graph.Resumable() && !p.temporary {
 		p.config.status.checkpoints(p.graph.Checkpoints.Dir)
 	}
-	return nil
+	return p.probe.Wait()
 }
 
 // renewLeases renews the job's leases until stop is called. If that fails, the job goes on, and only its commit may fail.

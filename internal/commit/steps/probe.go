@@ -12,6 +12,7 @@ import (
 
 // Probe finds out what the stores of a job's outputs can do, while the job lists its inputs.
 type Probe struct {
+	Refuses bool // the job appends or writes a table, so it must call Wait before it begins its outputs
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 	errs    []error // by sink
@@ -26,6 +27,7 @@ func (j *Job) StartProbe(ctx context.Context) *Probe {
 		return p
 	}
 	for i, n := range sinks {
+		p.Refuses = p.Refuses || n.WritesTable() || n.WritesFiles() && n.Sink.Mode == plan.Append
 		p.running.Go(func() { p.errs[i] = named(n, j.probe(ctx, n)) })
 	}
 	return p
@@ -54,7 +56,7 @@ func (j *Job) probe(ctx context.Context, n *plan.Node) (err error) {
 	return nil
 }
 
-// Wait returns an error if an output can't be committed safely. Call it before the outputs begin.
+// Wait returns an error if an output can't be committed safely.
 func (p *Probe) Wait() error {
 	p.running.Wait()
 	return errors.Join(p.errs...)
