@@ -98,13 +98,10 @@ func (l *listing) checkDirectories(ctx context.Context, pattern string, files []
 // checkNoSwitch refuses a glob of new files that has been reading directories, and would now skip them because it also
 // matches a file. It follows the listings of all patterns, so the filter knows the consumed files that these match.
 func (l *listing) checkNoSwitch(ctx context.Context, pattern string, filter *consumedFilter, tables *tables) error {
-	if l.below == "" || len(l.directories) == 0 || filter == nil {
-		return nil
+	if l.below == "" || len(l.directories) == 0 || filter == nil || int64(filter.count) == filter.list.Len() {
+		return nil // no directory is skipped, or no consumed file is left to be found
 	}
 	matched := filter.count
-	if int64(matched) == filter.list.Len() { // no consumed file is left to be found
-		return nil
-	}
 	_, err := list(ctx, l.below, filter, tables)
 	if filter.count == matched {
 		return unlessPermanent(err) // it may be an archive that the job may not read
