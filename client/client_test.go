@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/engine/plan"
 	"fletch/internal/auth/trust"
+	"fletch/internal/plan"
 	"fletch/report"
 )
 

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 )
 
 // TestSecretsNeedEncryption submits to a master that does not encrypt, and that would accept the job.

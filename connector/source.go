@@ -11,8 +11,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
-	internalplan "fletch/internal/plan"
+	"fletch/internal/plan"
 )
 
 // Source reads records of type T. Values of type S describe its splits, and are stored as JSON.
@@ -98,8 +97,8 @@ func (s *Source[T, S]) plan(ctx context.Context) ([]plan.Split, error) {
 
 func (s *Source[T, S]) advance(ctx context.Context, from string) (string, error) {
 	to, err := s.Advance(ctx, from)
-	if err == nil && (len(to) > internalplan.MaxPositionBytes || !utf8.ValidString(to) || to == "" && from != "") {
-		err = Permanent(fmt.Errorf("the position after %.100q is %.100q: return 1 to %d bytes of UTF-8", from, to, internalplan.MaxPositionBytes))
+	if err == nil && (len(to) > plan.MaxPositionBytes || !utf8.ValidString(to) || to == "" && from != "") {
+		err = Permanent(fmt.Errorf("the position after %.100q is %.100q: return 1 to %d bytes of UTF-8", from, to, plan.MaxPositionBytes))
 	}
 	return to, err
 }

@@ -7,8 +7,8 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/clone"
-	"fletch/engine/plan"
 	"fletch/internal/data/convert"
+	"fletch/internal/plan"
 )
 
 // Broadcast calls f with each record of in and with all records of small, in the order of small's parts. It returns everything that f

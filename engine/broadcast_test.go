@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/local"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"fletch/engine/internal/operator/call"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // CallOptions says how a Call makes its calls for requests of type T. A zero field takes its default.

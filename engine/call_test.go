@@ -28,9 +28,9 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/httpcall"
 	"fletch/engine/internal/operator/call"
-	"fletch/engine/plan"
 	"fletch/format/arrowio"
 	"fletch/format/textio"
+	"fletch/internal/plan"
 	"fletch/local"
 	"fletch/report"
 )

@@ -15,8 +15,8 @@ import (
 	"fletch/engine"
 	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/local"
 )
 

@@ -6,7 +6,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // Convergence says how a loop has ended.

@@ -16,9 +16,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/callsite"
 	"fletch/engine/internal/operator/call"
-	"fletch/engine/plan"
 	"fletch/fault"
-	internalplan "fletch/internal/plan"
+	"fletch/internal/plan"
 )
 
 // Job is a graph of datasets. One goroutine builds it, and it does not change afterwards.
@@ -133,7 +132,7 @@ func (j *Job) Match(submitted *plan.Graph) error {
 }
 
 func (j *Job) graph() *plan.Graph {
-	g := &plan.Graph{Job: j.name, Nodes: make([]plan.Node, len(j.ops)), RowBytes: true, OmitEmpty: true, Steps: true, PlanVersion: internalplan.Version}
+	g := &plan.Graph{Job: j.name, Nodes: make([]plan.Node, len(j.ops)), RowBytes: true, OmitEmpty: true, Steps: true, PlanVersion: plan.Version}
 	g.Args = fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q", j.args)))
 	for i, op := range j.ops {
 		g.Nodes[i] = op.Node

@@ -12,7 +12,7 @@ import (
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/operator/join"
 	"fletch/engine/internal/operator/keyed"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // Joined holds the values of two records with the same key, one from each input. Only [Join] and the other older joins return it.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"fletch/engine"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/local"
 )
 

@@ -12,7 +12,7 @@ import (
 	"fletch/engine/internal/operator/group"
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/keyed"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // KV is a key with a value, in the fields Key and Value.

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/test/seed"
 )
 

@@ -13,8 +13,8 @@ import (
 	"fletch/engine/internal/operator/aggregate"
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/sorting"
-	"fletch/engine/plan"
 	"fletch/internal/data/convert"
+	"fletch/internal/plan"
 )
 
 // Order is one of the criteria by which records are sorted: see Asc and Desc.

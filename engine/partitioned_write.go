@@ -12,8 +12,8 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/sorting"
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 )
 
 // toPartitions is a partitioned write: records with the same values in some columns go to one directory, such as country=DE.

@@ -13,7 +13,7 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/callsite"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // Writer encodes the batches of one part of a sink; see exec.Writer.

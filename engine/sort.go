@@ -7,8 +7,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/sorting"
-	"fletch/engine/plan"
-	internalplan "fletch/internal/plan"
+	"fletch/internal/plan"
 )
 
 // SortBy returns the records in the given order: SortBy(orders, Desc(amount), Asc(name)). The order is total: all records of a partition,
@@ -32,7 +31,7 @@ func (in dataset) sortBy(typ reflect.Type, by criteria) dataset {
 	sorted.op().Permutes = true
 
 	op := kept.op()
-	op.Moved, op.Sort = kept.typ.Schema(), &internalplan.Sort{Sample: samples.node, Bounds: bounds.node, Ranges: sorted.node}
+	op.Moved, op.Sort = kept.typ.Schema(), &plan.Sort{Sample: samples.node, Bounds: bounds.node, Ranges: sorted.node}
 	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
 		return sorting.Keep(t, kept.node, port, kept.typ, by.key(t, sorted.node))
 	}

@@ -12,8 +12,8 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/layout"
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 )
 
 // Reader yields the batches of one split of a source. See exec.Source for their ownership.

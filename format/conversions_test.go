@@ -16,9 +16,9 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/batch"
-	"fletch/engine/plan"
 	"fletch/format/arrowio"
 	"fletch/format/parquetio"
+	"fletch/internal/plan"
 	"fletch/internal/probe"
 	"fletch/storage/storagetest"
 )

@@ -20,7 +20,6 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/arrowio"
 	"fletch/format/csvio"
@@ -31,6 +30,7 @@ import (
 	"fletch/format/sink"
 	input "fletch/format/source"
 	"fletch/format/textio"
+	"fletch/internal/plan"
 	"fletch/local"
 	"fletch/report"
 	"fletch/storage"

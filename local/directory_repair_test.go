@@ -9,11 +9,11 @@ import (
 	"testing"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/format/csvio"
 	"fletch/format/jsonio"
 	"fletch/format/sink"
 	option "fletch/format/source"
+	"fletch/internal/plan"
 	"fletch/local"
 	"fletch/storage"
 	"fletch/storage/object"

@@ -8,9 +8,9 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/format/fileio"
 	input "fletch/format/source"
+	"fletch/internal/plan"
 	"fletch/local"
 )
 

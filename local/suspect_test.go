@@ -13,12 +13,12 @@ import (
 	"testing/synctest"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/delta"
 	"fletch/format/fileio"
 	"fletch/format/parquetio"
 	input "fletch/format/source"
+	"fletch/internal/plan"
 	"fletch/local"
 )
 

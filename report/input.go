@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/internal/text/terminal"
 )
 

@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // Stage 1 was skipped, and stage 2 has written the same exchange instead.

@@ -10,7 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	_ "fletch/test/seed" // seeds rapid
 )
 

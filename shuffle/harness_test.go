@@ -18,7 +18,7 @@ import (
 
 	"fletch/engine/budget"
 	"fletch/engine/coro"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	_ "fletch/test/seed" // seeds rapid
 )
 

@@ -13,9 +13,9 @@ import (
 	"fletch/engine/batch/gather"
 	"fletch/engine/budget"
 	"fletch/engine/coro"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/plan"
 	"fletch/shuffle/extent"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 	"fletch/storage/internal/glob"
 )

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"sync"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 )
 

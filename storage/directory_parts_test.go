@@ -8,9 +8,9 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/internal/plan"
 )
 
 // writeDirectories writes a part with a file for each directory.

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/internal/sys/platform"
 )
 

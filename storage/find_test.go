@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/internal/plan"
 )
 
 // find returns the names of the files that patterns find below a directory.

@@ -7,8 +7,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/internal/sys/platform"
 	"fletch/internal/sys/vfs"
 )

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"fletch/engine/plan"
 	"fletch/internal/coord/lease"
+	"fletch/internal/plan"
 	"fletch/internal/sys/durable"
 )
 

@@ -12,8 +12,8 @@ import (
 	"strconv"
 	"strings"
 
-	"fletch/engine/plan"
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 )
 

@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"strings"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // Output is one sink of a job. Attempts write parts, each under a different name. Publish makes the parts of the

@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"fletch/engine/plan"
 	"fletch/internal/files/consumed"
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 	"fletch/storage/internal/glob"
 )

@@ -13,10 +13,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 )
 

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"syscall"
 
-	"fletch/engine/plan"
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 	"fletch/internal/sys/durable"
 	"fletch/internal/sys/platform"
 	"fletch/internal/sys/vfs"

@@ -7,8 +7,8 @@ import (
 	"io"
 	"sync"
 
-	"fletch/engine/plan"
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 )
 
 // memScheme is the beginning of the path of an output in memory.

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"fletch/engine/plan"
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 )
 

@@ -10,7 +10,7 @@ import (
 	"regexp"
 	"strings"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 )
 

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // TestOnlyStagedPartsArePublished has parts that lead to a file outside of the output. A master sees more than the code of a job.

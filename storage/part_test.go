@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 )
 

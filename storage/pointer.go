@@ -4,9 +4,9 @@ import (
 	"context"
 	"sync/atomic"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/files/readnotes"
+	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 	"fletch/storage/content"
 )

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"fletch/engine/plan"
 	"fletch/internal/files/readnotes"
+	"fletch/internal/plan"
 	"fletch/storage/content"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/engine/plan"
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 )
 

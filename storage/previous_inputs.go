@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 )
 

@@ -3,9 +3,9 @@ package storage
 import (
 	"testing"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/internal/plan"
 )
 
 // TestReplacedObjects refuses to replace an output in a store from which the job reads.

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 )
 

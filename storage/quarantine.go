@@ -5,8 +5,8 @@ import (
 	"io"
 	"path/filepath"
 
-	"fletch/engine/plan"
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 )
 

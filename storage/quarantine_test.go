@@ -10,10 +10,10 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 )
 
 // TestQuarantineAfterDeath publishes a quarantine. The first master dies at each step in turn, and the next one

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 func TestSecretsInNames(t *testing.T) {

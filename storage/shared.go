@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/internal/sys/durable"
 	"fletch/internal/sys/vfs"
 )

@@ -15,9 +15,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 	"fletch/test/seed"
 )

@@ -4,8 +4,8 @@ import (
 	"context"
 	"strings"
 
-	"fletch/engine/plan"
 	"fletch/internal/files/fileref"
+	"fletch/internal/plan"
 )
 
 // UnknownVersion ends an Object.Version that is only a hint, because the content may change while it stays the same.

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/internal/sys/disktest"
 )
 

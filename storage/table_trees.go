@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 	"fletch/storage/internal/table"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 	"fletch/storage/internal/glob"
 	"fletch/storage/internal/table"

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 )
 

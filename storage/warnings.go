@@ -7,7 +7,7 @@ import (
 
 	"github.com/bmatcuk/doublestar/v4"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/storage/internal/glob"
 )
 

@@ -3,7 +3,7 @@ package storage
 import (
 	"testing"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 func TestWarnings(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"runtime/debug"
 
 	"fletch/engine/batch"
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 )
 
 // A task knows which operator is running, and on which record, so that a failure can name both.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // linker builds the consumers of one run, each once.

@@ -3,7 +3,7 @@ package exec
 import (
 	"sync/atomic"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // Progress is what an attempt has done so far.

@@ -11,9 +11,8 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"fletch/engine/batch"
-	"fletch/engine/plan"
 	"fletch/fault"
-	internalplan "fletch/internal/plan"
+	"fletch/internal/plan"
 )
 
 // When a function fails on a record, some of the record's results may already have gone downstream and can't be recalled, so the
@@ -83,7 +82,7 @@ func (s *quarantineFilter) skips() bool {
 	n, err := t.Quarantined.Count(content)
 	t.AbortOn(err)
 	s.occurrence = n
-	return n > 0 && (t.Skips(internalplan.Occurrence(content, n)) || t.Skips(content))
+	return n > 0 && (t.Skips(plan.Occurrence(content, n)) || t.Skips(content))
 }
 
 // content returns the ID of any record that equals the current one. It includes the partition, because each pass may
@@ -91,7 +90,7 @@ func (s *quarantineFilter) skips() bool {
 func (s *quarantineFilter) content() plan.RecordID {
 	s.scratch = binary.LittleEndian.AppendUint32(s.scratch[:0], uint32(s.task.Ordinal))
 	s.scratch = s.keyer.Append(s.scratch, s.current.First)
-	return internalplan.Occurrence(xxh3.Hash128(s.scratch).Bytes(), 0)
+	return plan.Occurrence(xxh3.Hash128(s.scratch).Bytes(), 0)
 }
 
 // pass feeds out with the current record, in a run that is no search.
@@ -207,7 +206,7 @@ func OfRecord(err error) *OperatorError {
 func (s *quarantineFilter) found(failure *OperatorError) {
 	t := s.task
 	t.Search.Guessed = t.Search.Guessed || s.occurrence == 0
-	f := NewFailedRecord(internalplan.Occurrence(s.content(), s.occurrence), failure, s.typ.shown(s.current.First))
+	f := NewFailedRecord(plan.Occurrence(s.content(), s.occurrence), failure, s.typ.shown(s.current.First))
 	if failure.Position == "" { // the operator had collected the record, or the source did not have it
 		failure.Position = cmp.Or(t.position(), fmt.Sprintf("%d of partition %d", s.number-1, t.Ordinal))
 	}

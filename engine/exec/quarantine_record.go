@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 )
 
 // FailedRecord is a record on which a function of the job fails, or which its source cannot read.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"fletch/engine/budget"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // A resource that takes memory is released when the stages that use it are done. A process infers that from the attempts that it gets, so

@@ -10,7 +10,7 @@ import (
 
 	"fletch/engine/budget"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 type closer func()

@@ -3,7 +3,7 @@ package exec
 import (
 	"context"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // ListTable returns the files that a source reads of a table.

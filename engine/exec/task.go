@@ -10,11 +10,10 @@ import (
 
 	"fletch/engine/budget"
 	"fletch/engine/coro"
-	"fletch/engine/plan"
 	"fletch/internal/coord/ratelimit"
 	"fletch/internal/diag/joinrows"
 	"fletch/internal/diag/warning"
-	internalplan "fletch/internal/plan"
+	"fletch/internal/plan"
 )
 
 // Task is one attempt, as its operators see it. The attempt fills in the exported fields. It then calls Program.Run, once per
@@ -66,7 +65,7 @@ type Task struct {
 	// among its side inputs.
 	FiltersJoin bool
 	// Transfers are those of the stage that the task applies.
-	Transfers []internalplan.Transfer
+	Transfers []plan.Transfer
 	// SideInput opens the partitions lo to hi-1 of a side input of the stage, one after another. The caller closes it.
 	SideInput func(exchange, lo, hi int) (Source, error)
 	// Writers identifies the attempts whose blocks of an exchange the task reads.
@@ -136,7 +135,7 @@ type Task struct {
 	counters               map[string]*int64
 	metrics                plan.Metrics
 	frequent               []plan.Frequent
-	folded                 []*internalplan.Folded
+	folded                 []*plan.Folded
 	ticks                  int64              // finished so far
 	published              int64              // those of them that Progress.Ticks has
 	views                  Views              // bytes of which records may be views
@@ -213,18 +212,18 @@ func (t *Task) AddFrequent(key plan.Frequent) { t.frequent = append(t.frequent, 
 func (t *Task) Frequent() []plan.Frequent { return t.frequent }
 
 // Folded returns what the runs' combiners have folded for an exchange, so that another one can add to it.
-func (t *Task) Folded(exchange int) *internalplan.Folded {
+func (t *Task) Folded(exchange int) *plan.Folded {
 	for _, f := range t.folded {
 		if f.Exchange == exchange {
 			return f
 		}
 	}
-	t.folded = append(t.folded, &internalplan.Folded{Exchange: exchange})
+	t.folded = append(t.folded, &plan.Folded{Exchange: exchange})
 	return t.folded[len(t.folded)-1]
 }
 
 // AllFolded returns that for all exchanges.
-func (t *Task) AllFolded() []*internalplan.Folded { return t.folded }
+func (t *Task) AllFolded() []*plan.Folded { return t.folded }
 
 // Do runs f, which may block, on another goroutine. Other coroutines use the core in the meantime.
 func (t *Task) Do(f func() error) error {

@@ -10,11 +10,11 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/internal/arrowconv"
 	"fletch/format/internal/dirs"
 	"fletch/internal/data/arrowmeta"
+	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/content"
 )

@@ -8,11 +8,11 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/format/internal/arrowconv"
 	"fletch/format/internal/cast"
 	"fletch/format/internal/input"
 	"fletch/internal/data/arrowmeta"
+	"fletch/internal/plan"
 	"fletch/internal/probe"
 	"fletch/storage"
 )

@@ -8,12 +8,12 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/batch/gather"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/internal/dirs"
 	"fletch/format/internal/input"
 	"fletch/format/internal/missingfield"
 	"fletch/internal/files/readnotes"
+	"fletch/internal/plan"
 )
 
 // settings are what a reader needs from its task.

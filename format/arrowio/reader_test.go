@@ -23,10 +23,10 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/engine/batch"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
 	"fletch/format/internal/input/inputtest"
+	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/storagetest"
 )

@@ -1,6 +1,6 @@
 package arrowio
 
-import "fletch/engine/plan"
+import "fletch/internal/plan"
 
 // sampler chooses the rows of a sample. See plan.Split.OneIn.
 type sampler struct {

@@ -10,8 +10,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	flatbuffers "github.com/google/flatbuffers/go"
 
-	"fletch/engine/plan"
 	"fletch/internal/data/arrowmeta"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"fletch/engine/batch"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 )
 

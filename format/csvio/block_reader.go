@@ -6,9 +6,9 @@ import (
 	"errors"
 	"io"
 
-	"fletch/engine/plan"
 	"fletch/format/internal/input"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/plan"
 )
 
 // settings says how the files of a split are read.

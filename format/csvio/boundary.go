@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"slices"
 
-	"fletch/engine/plan"
 	"fletch/format/internal/input"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/plan"
 )
 
 // maxPeekBytes limits how much of a range is buffered while its first record is being located.

@@ -10,12 +10,12 @@ import (
 	"golang.org/x/text/encoding"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/format/internal/filename"
 	"fletch/format/internal/form"
 	"fletch/format/internal/input"
 	"fletch/format/sink"
 	"fletch/format/source"
+	"fletch/internal/plan"
 )
 
 // Read returns the records of the CSV files that a pattern names: a path, a directory (all files below it) or a glob,

@@ -9,9 +9,9 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine/batch"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 )
 

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
 	"fletch/format/internal/input"
 	"fletch/format/internal/input/inputtest"
+	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 )
 

@@ -11,10 +11,10 @@ import (
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/charmap"
 
-	"fletch/engine/plan"
 	"fletch/format/internal/form"
 	"fletch/format/sink"
 	"fletch/format/source"
+	"fletch/internal/plan"
 )
 
 // Option configures how Read reads files. The options of package source can be assigned to it.

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"sync"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/internal/input"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 

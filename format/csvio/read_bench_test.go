@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"fletch/engine/batch"
-	"fletch/engine/plan"
 	"fletch/format/internal/input/inputtest"
+	"fletch/internal/plan"
 )
 
 // grouping is a record of the db-benchmark's group-by data.

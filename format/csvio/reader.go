@@ -6,9 +6,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/plan"
 	"fletch/format/internal/input"
 	"fletch/internal/files/readnotes"
+	"fletch/internal/plan"
 )
 
 // maxLineLimit keeps offsets in a text within the 31 bits that a span has for them.

@@ -15,8 +15,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"pgregory.net/rapid"
 
-	"fletch/engine/plan"
 	"fletch/format/internal/input/inputtest"
+	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 )
 

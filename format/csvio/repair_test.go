@@ -9,10 +9,10 @@ import (
 	"golang.org/x/text/encoding/charmap"
 
 	"fletch/engine/batch"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
 	"fletch/format/source"
+	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 )
 

@@ -7,10 +7,10 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
 	"fletch/format/internal/input/inputtest"
+	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 )
 

@@ -12,9 +12,9 @@ import (
 	"fletch/engine"
 	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/internal/input"
+	"fletch/internal/plan"
 )
 
 // entry is a record of the source: it names a file or a member. The quarantine shows it, and identifies the file by it.

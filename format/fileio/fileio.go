@@ -9,8 +9,8 @@ import (
 	"fletch/engine"
 	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/format/source"
+	"fletch/internal/plan"
 )
 
 // File is a file, or a member of an archive.

@@ -8,10 +8,10 @@ import (
 	"io"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/internal/input"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 

@@ -10,8 +10,8 @@ import (
 	"io"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/format/internal/input"
+	"fletch/internal/plan"
 	"fletch/storage/content"
 )
 

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"fletch/engine/batch"
-	"fletch/engine/plan"
 	"fletch/format/internal/lines"
+	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 )
 

@@ -10,7 +10,6 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/batch"
-	"fletch/engine/plan"
 	"fletch/format/internal/filename"
 	forms "fletch/format/internal/form"
 	"fletch/format/internal/input"
@@ -20,6 +19,7 @@ import (
 	"fletch/format/sink"
 	"fletch/format/source"
 	"fletch/internal/data/convert"
+	"fletch/internal/plan"
 )
 
 // Read returns the records of the JSON files that the patterns name. Each pattern is a path, a directory (all files below

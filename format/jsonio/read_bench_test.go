@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"fletch/engine/batch"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // grouping is a record of the db-benchmark's group-by data.

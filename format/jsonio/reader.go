@@ -12,13 +12,13 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/internal/input"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/lines"
 	"fletch/format/internal/missingfield"
 	"fletch/internal/files/readnotes"
+	"fletch/internal/plan"
 )
 
 const (

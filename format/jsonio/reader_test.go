@@ -16,11 +16,11 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine/batch"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/lines"
+	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 	_ "fletch/test/seed" // seeds rapid
 )

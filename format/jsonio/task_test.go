@@ -7,8 +7,8 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/format/internal/input/inputtest"
+	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 )
 

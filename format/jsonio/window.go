@@ -3,11 +3,11 @@ package jsonio
 import (
 	"bytes"
 
-	"fletch/engine/plan"
 	"fletch/format/internal/input"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/lines"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/plan"
 )
 
 // window is the part of a file's text that is being read. It is usually one chunk of the file. If a record continues in the

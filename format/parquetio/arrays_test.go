@@ -13,8 +13,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/engine/batch"
-	"fletch/engine/plan"
 	"fletch/format/internal/input/inputtest"
+	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 )
 

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"io"
 
-	"fletch/engine/plan"
 	"fletch/format/internal/drift"
 	"fletch/format/internal/parquet"
 	"fletch/internal/files/columns"
 	"fletch/internal/files/readnotes"
+	"fletch/internal/plan"
 )
 
 // noteUnread notes the columns of a file that no field takes.

@@ -6,10 +6,10 @@ import (
 	"testing"
 
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/tablescan"
 	"fletch/internal/data/keyset"
+	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 )
 

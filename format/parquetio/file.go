@@ -9,11 +9,11 @@ import (
 	"io"
 
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/internal/input"
 	"fletch/format/internal/parquet"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/content"
 )

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"weak"
 
-	"fletch/engine/plan"
 	"fletch/format/internal/parquet"
+	"fletch/internal/plan"
 )
 
 // footers lets the tasks of one source share the footers of the files that they divide. A footer has only the columns that this source needs.

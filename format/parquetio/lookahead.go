@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"fletch/engine/plan"
 	"fletch/format/internal/input"
 	"fletch/internal/files/readnotes"
+	"fletch/internal/plan"
 )
 
 const (

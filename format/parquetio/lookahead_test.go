@@ -17,9 +17,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/engine/batch"
-	"fletch/engine/plan"
 	"fletch/format/internal/input/inputtest"
 	"fletch/internal/data/keyset"
+	"fletch/internal/plan"
 	"fletch/internal/probe"
 	"fletch/storage"
 	"fletch/storage/object/objecttest"

@@ -9,13 +9,13 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/format/internal/filename"
 	"fletch/format/internal/form"
 	"fletch/format/internal/input"
 	"fletch/format/internal/writecheck"
 	"fletch/format/sink"
 	"fletch/format/source"
+	"fletch/internal/plan"
 )
 
 // Read returns the records of the Parquet files that a pattern names: a path, a directory (all files below it) or a glob, in which ** matches

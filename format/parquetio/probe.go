@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/format/internal/parquet"
+	"fletch/internal/plan"
 	"fletch/internal/probe"
 )
 

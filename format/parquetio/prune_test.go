@@ -17,11 +17,11 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/batch"
-	"fletch/engine/plan"
 	"fletch/engine/plan/where"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/parquet"
 	"fletch/internal/data/zerocopy"
+	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 )
 

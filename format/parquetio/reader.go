@@ -9,9 +9,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/format/internal/parquet"
 	"fletch/format/internal/tablescan"
+	"fletch/internal/plan"
 )
 
 const (

@@ -26,11 +26,11 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/batch"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/parquet"
+	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 	"fletch/test/seed"
 )

@@ -9,7 +9,7 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/local"
 	"fletch/test/seed"
 )

@@ -7,11 +7,11 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/format/internal/dirs"
 	"fletch/format/internal/input"
 	"fletch/format/internal/parquet"
 	"fletch/format/internal/tablescan"
+	"fletch/internal/plan"
 )
 
 // scan is an open file, in which the columns of the records and of the conditions were found.

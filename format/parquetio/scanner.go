@@ -5,9 +5,9 @@ import (
 	"errors"
 	"slices"
 
-	"fletch/engine/plan"
 	"fletch/format/internal/parquet"
 	"fletch/format/internal/tablescan"
+	"fletch/internal/plan"
 )
 
 // scanner implements tablescan.Scanner.

@@ -23,7 +23,6 @@ import (
 	"fletch/engine"
 	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/format/internal/cast"
 	"fletch/format/internal/exact"
 	"fletch/format/internal/flat"
@@ -31,6 +30,7 @@ import (
 	"fletch/format/internal/parquet"
 	"fletch/internal/data/keyset"
 	"fletch/internal/data/zerocopy"
+	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 	"fletch/test/seed"
 )

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"fletch/engine/plan"
 	"fletch/format/internal/input/inputtest"
+	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 	"fletch/test/seed"
 )

@@ -3,8 +3,8 @@ package parquetio
 import (
 	"sort"
 
-	"fletch/engine/plan"
 	"fletch/format/internal/parquet"
+	"fletch/internal/plan"
 )
 
 // blockBytes is the size of a block. A larger row group is divided into blocks with equal row counts, so that the tasks of a file with a single

@@ -12,8 +12,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/format/internal/input/inputtest"
+	"fletch/internal/plan"
 	"fletch/local"
 	"fletch/storage/storagetest"
 )

@@ -13,7 +13,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"fletch/engine"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // Option changes how an output is written.

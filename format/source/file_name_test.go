@@ -10,10 +10,10 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/batch"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
 	"fletch/format/source"
+	"fletch/internal/plan"
 	"fletch/local"
 )
 

@@ -14,9 +14,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/format/internal/dirs"
 	"fletch/format/internal/filename"
+	"fletch/internal/plan"
 )
 
 // OptionOf is the type of the options of a format that has options of its own. F is the struct that these change. Such a format declares

@@ -10,7 +10,6 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
 	"fletch/format/csvio"
@@ -18,6 +17,7 @@ import (
 	"fletch/format/parquetio"
 	"fletch/format/source"
 	"fletch/format/textio"
+	"fletch/internal/plan"
 	"fletch/local"
 )
 

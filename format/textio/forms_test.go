@@ -14,10 +14,10 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/encoding/unicode/utf32"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
 	"fletch/format/internal/input/inputtest"
+	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 )
 

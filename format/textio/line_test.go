@@ -16,11 +16,11 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/batch"
-	"fletch/engine/plan"
 	"fletch/format/internal/filename"
 	"fletch/format/internal/input"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/lines"
+	"fletch/internal/plan"
 	"fletch/local"
 	"fletch/storage/storagetest"
 	_ "fletch/test/seed" // seeds rapid

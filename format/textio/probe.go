@@ -4,9 +4,9 @@ import (
 	"context"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/format/internal/input"
 	"fletch/format/internal/lines"
+	"fletch/internal/plan"
 	"fletch/internal/probe"
 )
 

@@ -17,11 +17,11 @@ import (
 	"go.uber.org/goleak"
 	"pgregory.net/rapid"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/lines"
+	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 )
 

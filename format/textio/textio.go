@@ -6,12 +6,12 @@ import (
 	"reflect"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/format/internal/filename"
 	"fletch/format/internal/input"
 	"fletch/format/internal/lines"
 	"fletch/format/sink"
 	"fletch/format/source"
+	"fletch/internal/plan"
 )
 
 // Read returns the lines of the files that the patterns name. Each pattern is a path, a directory (all files below it)

@@ -11,10 +11,10 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/format/internal/input"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/lines"
+	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 )
 

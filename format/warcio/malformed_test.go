@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/engine/plan"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/lines"
+	"fletch/internal/plan"
 	"fletch/internal/probe"
 	"fletch/storage/storagetest"
 	"fletch/test/seed"

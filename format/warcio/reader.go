@@ -13,11 +13,11 @@ import (
 	"fletch/engine"
 	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/input"
 	"fletch/format/internal/lines"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 

@@ -12,9 +12,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"go.uber.org/goleak"
 
-	"fletch/engine/plan"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/lines"
+	"fletch/internal/plan"
 	"fletch/internal/probe"
 	"fletch/storage/storagetest"
 )

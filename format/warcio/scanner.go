@@ -8,9 +8,9 @@ import (
 	"io"
 	"slices"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/internal/lines"
+	"fletch/internal/plan"
 	"fletch/storage/content"
 )
 

@@ -12,10 +12,10 @@ import (
 	"strings"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/format/internal/input"
 	"fletch/format/internal/lines"
 	"fletch/format/source"
+	"fletch/internal/plan"
 )
 
 // Option configures how Read reads files. The options of package source can be assigned to it.

@@ -14,8 +14,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/format/source"
+	"fletch/internal/plan"
 	"fletch/internal/text/units"
 )
 

@@ -14,7 +14,7 @@ import (
 	"fletch/engine/batch/frame"
 	"fletch/engine/budget"
 	"fletch/engine/coro"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 const (

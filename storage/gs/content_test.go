@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/storage/object"
 )
 

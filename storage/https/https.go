@@ -10,7 +10,7 @@ import (
 	"net/url"
 	"strings"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/object"
 	"fletch/storage/object/retry"

@@ -18,8 +18,8 @@ import (
 
 	"go.uber.org/goleak"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/test/seed"
 )

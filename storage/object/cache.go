@@ -3,7 +3,7 @@ package object
 import (
 	"slices"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // identity is that of an object's content. A version never changes, so nothing that is kept of it has to be invalidated.

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/engine/plan"
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 )
 
 // survey is what an output has, and who has reserved it.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/object"
 )

@@ -12,9 +12,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/object"
 	"fletch/storage/object/objecttest"

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"fletch/engine/plan"
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 	"fletch/storage/object/retry"
 )
 

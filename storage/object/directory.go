@@ -7,8 +7,8 @@ import (
 	"regexp"
 	"strings"
 
-	"fletch/engine/plan"
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 

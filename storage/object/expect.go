@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // Expect implements storage.Versioned.

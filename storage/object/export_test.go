@@ -3,7 +3,7 @@ package object
 import (
 	"cmp"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 

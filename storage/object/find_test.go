@@ -13,9 +13,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/object"
 	"fletch/storage/object/objecttest"

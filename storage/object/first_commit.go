@@ -5,9 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 
-	"fletch/engine/plan"
 	"fletch/internal/coord/lease"
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 )
 
 // The first manifest of an output is written on the condition that there is none. No other process can make that write fail, except by

@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"fletch/engine/plan"
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 

@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/test/seed"
 )

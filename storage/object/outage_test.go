@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/object"
 	"fletch/storage/object/objecttest"

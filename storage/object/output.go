@@ -11,8 +11,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"fletch/engine/plan"
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/object/retry"
 )

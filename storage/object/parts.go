@@ -13,9 +13,9 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sync/semaphore"
 
-	"fletch/engine/plan"
 	"fletch/internal/diag/failpoint"
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 	"fletch/storage/object/retry"
 )
 

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/object"
 )

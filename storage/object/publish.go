@@ -9,10 +9,10 @@ import (
 	"maps"
 	"slices"
 
-	"fletch/engine/plan"
 	"fletch/internal/diag/failpoint"
 	"fletch/internal/files/ledger"
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/object/retry"
 )

@@ -11,10 +11,10 @@ import (
 	"testing"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/format/sink"
 	"fletch/format/textio"
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 	"fletch/local"
 	"fletch/storage"
 	"fletch/storage/object"

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/engine/plan"
 	"fletch/engine/plan/where"
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 	"fletch/storage/object/retry"
 )
 

@@ -7,8 +7,8 @@ import (
 	"hash/crc32"
 	"io"
 
-	"fletch/engine/plan"
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 	"fletch/storage/object/retry"
 )
 

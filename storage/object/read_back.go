@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"fletch/engine/plan"
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/object/retry"
 )

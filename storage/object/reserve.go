@@ -9,11 +9,11 @@ import (
 	"io/fs"
 	"time"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/coord/lease"
 	"fletch/internal/files/ledger"
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/object/retry"
 )

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/object"
 )

@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"fletch/engine/plan"
 	"fletch/internal/coord/backoff"
+	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/object"
 	"fletch/storage/object/objecttest"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // maxShared is how many blocks a store shares, which bounds the search for one.

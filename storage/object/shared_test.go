@@ -7,7 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/object"
 	"fletch/storage/object/objecttest"

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"sync"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/object/retry"
 )

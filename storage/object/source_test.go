@@ -7,9 +7,9 @@ import (
 	"sync"
 	"testing"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/object/objecttest"
 	"fletch/test/seed"

@@ -14,9 +14,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/object"
 	"fletch/storage/storagetest"

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 

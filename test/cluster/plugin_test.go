@@ -16,7 +16,7 @@ import (
 	"testing"
 
 	"fletch/client"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/plugins"
 	"fletch/report"
 	"fletch/test/harness"

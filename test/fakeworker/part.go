@@ -2,7 +2,7 @@ package fakeworker
 
 import (
 	"fletch/api"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 

@@ -19,8 +19,8 @@ import (
 
 	"fletch/api"
 	"fletch/client"
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 )
 
 // history is what clients did in one round, with the results.

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"testing"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/internal/plan"
 	"fletch/storage"
 	_ "fletch/storage/az"
 	_ "fletch/storage/gs"

@@ -11,8 +11,8 @@ import (
 	"fletch/connector/connectortest"
 	"fletch/engine"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/format/sink"
+	"fletch/internal/plan"
 	"fletch/local"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/format/sink"
+	"fletch/internal/plan"
 	"fletch/local"
 )
 

@@ -16,10 +16,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/format/jsonio"
 	"fletch/format/sink"
 	"fletch/format/textio"
+	"fletch/internal/plan"
 	"fletch/local"
 )
 

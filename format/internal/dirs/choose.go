@@ -6,10 +6,10 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/plan"
 	"fletch/engine/plan/where"
 	"fletch/fault"
 	"fletch/internal/data/convert"
+	"fletch/internal/plan"
 )
 
 // Choose returns the files whose directories match the conditions of source.InDirectories. The listing has already excluded the

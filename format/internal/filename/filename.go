@@ -11,10 +11,10 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/batch"
-	"fletch/engine/plan"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/missingfield"
 	"fletch/internal/data/convert"
+	"fletch/internal/plan"
 )
 
 // Index returns the field that would take a column of this name, or -1.

@@ -3,10 +3,10 @@ package form
 import (
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/plan"
 	"fletch/format/internal/jsontext"
 	"fletch/format/sink"
 	"fletch/internal/data/convert"
+	"fletch/internal/plan"
 )
 
 // SetMembers makes a sink, which has its codec, store the paths and kinds of its columns for later appends. A new output needs

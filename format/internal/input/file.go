@@ -14,9 +14,9 @@ import (
 	"golang.org/x/text/encoding"
 
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/plan"
 	"fletch/internal/probe"
 	"fletch/storage"
 	"fletch/storage/content"

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"fletch/engine/plan"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/plan"
 	"fletch/storage/content"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"golang.org/x/text/encoding"
 
-	"fletch/engine/plan"
 	"fletch/internal/files/readnotes"
+	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/content"
 )

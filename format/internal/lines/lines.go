@@ -11,9 +11,9 @@ import (
 	"fmt"
 	"io"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/internal/input"
+	"fletch/internal/plan"
 )
 
 const (

@@ -8,10 +8,10 @@ import (
 
 	"go.uber.org/goleak"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
 	"fletch/format/internal/input/inputtest"
+	"fletch/internal/plan"
 	"fletch/storage/content"
 	"fletch/storage/storagetest"
 )

@@ -5,9 +5,9 @@ import (
 	"context"
 	"slices"
 
-	"fletch/engine/plan"
 	"fletch/format/internal/input"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/plan"
 )
 
 // rangeReader reads one range of a file as blocks. Only one goroutine may use it at a time.

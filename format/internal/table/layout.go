@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"slices"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // layout is what all tasks of a source need. It is plan.Found.Layout, as JSON.

@@ -7,8 +7,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/format/internal/tablescan"
+	"fletch/internal/plan"
 	"fletch/internal/probe"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/engine/plan"
 	"fletch/format/internal/parquet"
+	"fletch/internal/plan"
 )
 
 // projection makes the schema by which a file is read. It has the fields of the table, under their present names. Each column is one of the

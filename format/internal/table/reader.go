@@ -12,9 +12,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/format/internal/input"
 	"fletch/format/internal/tablescan"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 

@@ -13,7 +13,6 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/internal/filename"
 	"fletch/format/internal/form"
@@ -22,6 +21,7 @@ import (
 	"fletch/format/parquetio"
 	"fletch/format/source"
 	"fletch/internal/files/fileref"
+	"fletch/internal/plan"
 	"fletch/internal/probe"
 	"fletch/storage"
 )

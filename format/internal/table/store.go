@@ -10,10 +10,10 @@ import (
 	"net/url"
 	"strings"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/commit/dirstore"
 	"fletch/internal/files/fileref"
+	"fletch/internal/plan"
 	"fletch/internal/text/units"
 	"fletch/storage"
 	"fletch/storage/content"

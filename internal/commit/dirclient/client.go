@@ -23,10 +23,10 @@ import (
 	"syscall"
 	"time"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/coord/backoff"
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 	"fletch/storage"
 	"fletch/storage/object"

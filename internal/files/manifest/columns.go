@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/engine/plan"
 	"fletch/internal/files/columns"
+	"fletch/internal/plan"
 )
 
 // CheckColumns refuses an append that lacks or retypes some of the Members, or has other columns in its

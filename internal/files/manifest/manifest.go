@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // The names of files that an output has beside its parts.

@@ -5,8 +5,8 @@ import (
 	"io/fs"
 	"strings"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 )
 
 // Exists returns the error for an output that already exists. It matches fs.ErrExist, but its text says what to do.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"hash/crc32"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)

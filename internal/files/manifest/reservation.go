@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // An output that is committed by its manifest, as in a store, may have files that are not published. These names tell

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/engine/plan"
 	"fletch/engine/plan/where"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/object/objecttest"
 )

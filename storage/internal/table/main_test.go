@@ -13,9 +13,9 @@ import (
 
 	"go.uber.org/goleak"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/object"
 	"fletch/storage/object/objecttest"

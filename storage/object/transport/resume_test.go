@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/storage/object"
 	"fletch/storage/object/transport"
 )

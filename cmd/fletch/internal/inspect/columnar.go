@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/engine/plan"
 	"fletch/format/arrowio"
 	"fletch/format/parquetio"
+	"fletch/internal/plan"
 	"fletch/internal/probe"
 )
 

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/engine/plan"
 	"fletch/format/textio"
+	"fletch/internal/plan"
 	"fletch/internal/probe"
 	"fletch/storage"
 	"fletch/storage/content"

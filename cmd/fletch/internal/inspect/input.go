@@ -15,10 +15,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"fletch/engine/plan"
 	"fletch/format/source"
 	"fletch/format/textio"
 	"fletch/format/warcio"
+	"fletch/internal/plan"
 	"fletch/internal/probe"
 	"fletch/storage"
 )

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/term"
 
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/internal/probe"
 	"fletch/internal/text/units"
 	"fletch/storage"

@@ -13,8 +13,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/format/textio"
+	"fletch/internal/plan"
 	"fletch/internal/probe"
 	"fletch/storage/content"
 )

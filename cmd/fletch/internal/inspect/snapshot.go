@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
-	"fletch/engine/plan"
 	"fletch/format/delta"
 	"fletch/format/iceberg"
+	"fletch/internal/plan"
 	"fletch/internal/probe"
 	"fletch/storage"
 )

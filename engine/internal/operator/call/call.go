@@ -9,8 +9,8 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 )
 
 // Operator describes one Call of a job. Its methods run the nodes of that Call.

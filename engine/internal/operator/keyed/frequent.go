@@ -7,7 +7,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // Frequent finds a key that many of an exchange's records have, from a sample of one record in each vector. It counts keys as Metwally, Agrawal and

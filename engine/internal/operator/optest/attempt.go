@@ -13,7 +13,7 @@ import (
 	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // OnCoroutine runs f as an attempt, with unlimited memory.

@@ -13,8 +13,8 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/spill"
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 )
 
 // GroupByDirectory groups the rows of a partitioned write (sink.By). The first column of each batch from src is the name of the row's output

@@ -7,7 +7,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // A range exchange sends records to partitions by bounds: all records of a partition come before those of the next one. The
