@@ -3,8 +3,6 @@
 //
 //   - The examples as they were, and the job everything, which uses all operators, options, sources and sinks: they compile, and their
 //     outputs are the recorded ones, with the names of all files (testdata/results).
-//   - The exported names of the public packages, with their types (testdata/surface.txt). Package engine/plan gains no
-//     names (testdata/plan_names.txt), and the members that its types have gained since 1.9 are left out.
 //   - The idempotency keys and the fingerprints of checkpoints of the job identities (testdata/results).
 //   - The options of sources: the ways in which programs may use their types, and the nodes that they give (testdata/results).
 //   - The commands with their flags and variables (testdata/commands.txt), exit codes (testdata/codes.txt), and all keys of configuration
