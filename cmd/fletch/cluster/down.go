@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"fletch/cmd/fletch/flock"
+	"fletch/internal/sys/flock"
 )
 
 // Ended lists what Down has stopped.
@@ -24,7 +24,7 @@ func Down(ctx context.Context, dir string, remove bool) (*Ended, error) {
 	if _, err := os.Stat(stateFile(dir)); errors.Is(err, os.ErrNotExist) {
 		return e, nil
 	}
-	lock, err := flock.Take(ctx, filepath.Join(dir, "lock"))
+	lock, err := flock.WaitPath(ctx, filepath.Join(dir, "lock"))
 	if err != nil {
 		return nil, err
 	}

@@ -20,7 +20,7 @@ import (
 	"time"
 
 	"fletch/client"
-	"fletch/cmd/fletch/flock"
+	"fletch/internal/sys/flock"
 	"fletch/internal/sys/machine"
 	"fletch/internal/text/terminal"
 )
@@ -89,7 +89,7 @@ func lockDir(ctx context.Context, dir string) (*os.File, error) {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
 			return nil, fmt.Errorf("make a directory for the cluster: %w: choose another with --dir or XDG_STATE_HOME", err)
 		}
-		lock, err := flock.Take(ctx, filepath.Join(dir, "lock"))
+		lock, err := flock.WaitPath(ctx, filepath.Join(dir, "lock"))
 		if !errors.Is(err, os.ErrNotExist) {
 			return lock, err
 		}

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"fletch/cmd/fletch/flock"
+	"fletch/internal/sys/flock"
 	"fletch/internal/sys/xdg"
 )
 
@@ -38,7 +38,7 @@ func LockBuild(ctx context.Context, kind, at, importPath string) (*Build, error)
 			return nil, fmt.Errorf("make a directory for the built job: %w: choose another with XDG_CACHE_HOME", err)
 		}
 		// Another process may remove the directory concurrently.
-		if lock, err = flock.Take(ctx, filepath.Join(dir, LockName)); err != nil && !errors.Is(err, os.ErrNotExist) {
+		if lock, err = flock.WaitPath(ctx, filepath.Join(dir, LockName)); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return nil, err
 		}
 	}
@@ -64,7 +64,7 @@ func removeStale(parent string) {
 		if _, err := os.Stat(string(pkg)); !errors.Is(err, os.ErrNotExist) {
 			continue
 		}
-		if lock, err := flock.Try(path); lock != nil && err == nil {
+		if lock, err := flock.TryPath(path); lock != nil && err == nil {
 			_ = os.RemoveAll(filepath.Dir(path)) //nolint:errcheck // see above
 			_ = lock.Close()                     //nolint:errcheck // nothing was written to it
 		}

@@ -1,4 +1,4 @@
-// Package flock takes exclusive advisory locks on open files. Closing the file releases its lock, and so does the end of
+// Package flock takes exclusive advisory locks on files. Closing the file releases its lock, and so does the end of
 // the process, even if it is killed.
 package flock
 

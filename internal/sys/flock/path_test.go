@@ -10,17 +10,17 @@ import (
 	"time"
 )
 
-func TestTake(t *testing.T) { synctest.Test(t, testTake) }
+func TestWaitPath(t *testing.T) { synctest.Test(t, testWaitPath) }
 
-func testTake(t *testing.T) {
+func testWaitPath(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "lock")
-	first, err := Take(t.Context(), path)
+	first, err := WaitPath(t.Context(), path)
 	if err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	if _, err := Take(ctx, path); !errors.Is(err, context.DeadlineExceeded) {
+	if _, err := WaitPath(ctx, path); !errors.Is(err, context.DeadlineExceeded) {
 		t.Fatalf("a lock was taken twice: %v", err)
 	}
 	// The holder removes the file. A lock on the removed file protects nothing.
@@ -30,7 +30,7 @@ func testTake(t *testing.T) {
 	if isAt(first, path) {
 		t.Error("the removed file is still reported at its path")
 	}
-	second, err := Take(t.Context(), path)
+	second, err := WaitPath(t.Context(), path)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,3 @@
-// Package flock takes locks on files by path. Unlike internal/sys/flock, it allows the holder to remove the locked file. This package is not an API.
 package flock
 
 import (
@@ -10,15 +9,14 @@ import (
 	"time"
 
 	"fletch/internal/coord/backoff"
-	"fletch/internal/sys/flock"
 )
 
-// Take creates the file if necessary and locks it. Closing the file releases the lock, and so does the end of the
-// process. The holder may remove the file; a process that waits for the lock then creates a new file.
-func Take(ctx context.Context, path string) (*os.File, error) {
+// WaitPath creates the file if necessary and locks it. The holder may remove the file; a process that waits for the
+// lock then creates a new file.
+func WaitPath(ctx context.Context, path string) (*os.File, error) {
 	pauses := backoff.Backoff{First: time.Millisecond, Max: 20 * time.Millisecond}
 	for {
-		if f, err := Try(path); f != nil || err != nil {
+		if f, err := TryPath(path); f != nil || err != nil {
 			return f, err
 		}
 		if err := pauses.Wait(ctx); err != nil {
@@ -27,14 +25,14 @@ func Take(ctx context.Context, path string) (*os.File, error) {
 	}
 }
 
-// Try is like Take, but returns nil if another process holds the lock.
-func Try(path string) (*os.File, error) {
+// TryPath is like WaitPath, but returns nil if another process holds the lock.
+func TryPath(path string) (*os.File, error) {
 	for {
 		f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
 		if err != nil {
 			return nil, err
 		}
-		locked, err := flock.Try(f)
+		locked, err := Try(f)
 		if locked && isAt(f, path) {
 			return f, nil
 		}
