@@ -12,7 +12,6 @@ import (
 
 	"fletch/internal/plan"
 	"fletch/internal/text/units"
-	"fletch/local"
 )
 
 // Value sets a setting from a text. Its error says which values are valid.
@@ -79,14 +78,9 @@ func Count(to *int, least, most int) Value {
 // Size is a number of bytes.
 func Size(to *int64, least, most int64) Value {
 	return Func(func(text string) error {
-		n, err := local.ParseSize(text)
-		switch {
-		case err != nil:
-			return errors.New("want a size with its unit, such as 512MiB or 2GB")
-		case n < least:
-			return fmt.Errorf("want at least %s", units.Exact(least))
-		case n > most:
-			return fmt.Errorf("want at most %d MiB", most>>20)
+		n, err := units.ParseSizeWithin(text, least, most)
+		if err != nil {
+			return err
 		}
 		*to = n
 		return nil

@@ -1,4 +1,4 @@
-// Package units formats sizes, counts and lists for people.
+// Package units formats sizes, counts and lists for people, and parses the sizes that they type.
 package units
 
 import (
