@@ -3,13 +3,13 @@ package api
 import (
 	"context"
 	"errors"
-	"strings"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"fletch/fault"
 	"fletch/internal/plan"
+	"fletch/internal/text/truncate"
 )
 
 // Limits for the contents of an Error. It may be sent in the headers of a reply, whose size is limited.
@@ -65,14 +65,7 @@ func ErrorOf(err error) *Error {
 }
 
 // cut makes a text valid for a message, with at most limit bytes.
-func cut(s string, limit int) string {
-	s = Text(s)
-	if len(s) <= limit {
-		return s
-	}
-	const mark = " ..."
-	return strings.ToValidUTF8(s[:limit-len(mark)], "") + mark // drops an incomplete character at the end
-}
+func cut(s string, limit int) string { return truncate.Within(Text(s), limit, " ...") }
 
 // Err returns the error in a message, with the same text and class, or nil. errors.As finds NotLeader and NotFound in
 // it. It also finds interfaces with the methods LostAttempts() []string or Frames() string, whose results may be empty.

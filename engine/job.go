@@ -18,6 +18,7 @@ import (
 	"fletch/engine/internal/operator/call"
 	"fletch/fault"
 	"fletch/internal/plan"
+	"fletch/internal/text/truncate"
 )
 
 // Job is a graph of datasets. One goroutine builds it, and it does not change afterwards.
@@ -235,7 +236,7 @@ func describe(s *arrow.Schema) string {
 	// A plan limits the text, which thousands of columns exceed. The hash still tells types apart.
 	const most, kept = 65_536, 60_000
 	if text := b.String(); len(text) > most {
-		return fmt.Sprintf("%s... (%x)", strings.ToValidUTF8(text[:kept], ""), sha256.Sum256([]byte(text)))
+		return fmt.Sprintf("%s... (%x)", truncate.Prefix(text, kept), sha256.Sum256([]byte(text)))
 	}
 	return b.String()
 }

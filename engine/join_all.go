@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
-	"strings"
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/callsite"
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/operator/multijoin"
 	"fletch/internal/plan"
+	"fletch/internal/text/truncate"
 )
 
 // JoinAll is the inner join of several datasets, in an order that Fletch chooses. A result has a field for each input, with one of its records:
@@ -123,7 +123,7 @@ func addChain(inputs []joinedInput, query *multijoin.Query) dataset {
 // exchange adds the exchange that the input feeds, unless the planner chooses another order.
 func (in joinedInput) exchange() dataset {
 	const mostName = 100
-	name := "JoinAll." + strings.ToValidUTF8(in.Name[:min(len(in.Name), mostName)], "")
+	name := "JoinAll." + truncate.Prefix(in.Name, mostName)
 	return in.records.exchange(name, in.Type, plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByHash}, nil)
 }
 

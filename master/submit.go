@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"slices"
-	"strings"
 	"time"
 
 	"google.golang.org/grpc/peer"
@@ -17,6 +16,7 @@ import (
 	"fletch/internal/auth/trust"
 	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
+	"fletch/internal/text/truncate"
 	"fletch/master/state"
 )
 
@@ -226,7 +226,7 @@ func nameOf(ctx context.Context, user string) string {
 		return who.Name
 	}
 	const longest = 200 // bytes of what the client says
-	return strings.ToValidUTF8(user[:min(len(user), longest)], "")
+	return truncate.Prefix(user, longest)
 }
 
 // userOf names the user and the address that the user calls from.

@@ -7,6 +7,7 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/plan"
+	"fletch/internal/text/truncate"
 )
 
 // FailedRecord is a record on which a function of the job fails, or which its source cannot read.
@@ -77,7 +78,7 @@ func NewFailedRecord(id plan.RecordID, failure *OperatorError, rec any) FailedRe
 		f.size = len(text)
 	}
 	if f.size > 0 || !json.Valid(text) {
-		f.text = encode(cut(string(text), maxRecordText))
+		f.text = encode(truncate.Marked(string(text), maxRecordText, "..."))
 	}
 	return f
 }

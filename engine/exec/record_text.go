@@ -3,11 +3,11 @@ package exec
 import (
 	"fmt"
 	"reflect"
-	"strings"
 	"unsafe"
 
 	"fletch/internal/auth/mask"
 	"fletch/internal/data/convert"
+	"fletch/internal/text/truncate"
 )
 
 // The limits of what is kept of a record and of an error, in bytes.
@@ -41,20 +41,14 @@ func textOf(rec any) (text []byte) {
 }
 
 // beginning returns as much of a record's text as an error message shows.
-func beginning(text []byte) string { return cut(string(text), maxBeginning) }
+func beginning(text []byte) string { return truncate.Marked(string(text), maxBeginning, "...") }
 
 // Excerpt returns as much of a record as an error message shows.
 func Excerpt(rec any) string { return beginning(textOf(rec)) }
 
 // ErrorText returns as much of an error's text as is stored, without secrets.
-func ErrorText(err error) string { return cut(mask.Own().Text(fmt.Sprint(err)), maxErrorText) }
-
-// cut shortens a text to the given number of bytes, and marks that with dots.
-func cut(s string, most int) string {
-	if len(s) <= most {
-		return s
-	}
-	return strings.ToValidUTF8(s[:most], "") + "..."
+func ErrorText(err error) string {
+	return truncate.Marked(mask.Own().Text(fmt.Sprint(err)), maxErrorText, "...")
 }
 
 // NumberedType returns the type of records that are values with their numbers in the input.

@@ -16,6 +16,7 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/internal/operator/call"
+	"fletch/internal/text/truncate"
 )
 
 const (
@@ -106,7 +107,7 @@ func Check(resp *http.Response) error {
 		return nil
 	}
 	body, _ := io.ReadAll(io.LimitReader(resp.Body, 16<<10)) //nolint:errcheck // the status is the error; a body read to its end frees the connection
-	err := &StatusError{Code: code, Body: strings.ToValidUTF8(string(body[:min(len(body), maxExcerpt)]), "")}
+	err := &StatusError{Code: code, Body: truncate.Prefix(string(body), maxExcerpt)}
 	switch pause, asked := retryAfter(resp.Header); {
 	case asked && (code == http.StatusTooManyRequests || code == http.StatusForbidden || code == http.StatusServiceUnavailable):
 		return engine.RetryAfter(err, pause)

@@ -3,10 +3,10 @@ package journal
 import (
 	"fmt"
 	"strconv"
-	"strings"
 	"time"
 
 	"fletch/internal/plan"
+	"fletch/internal/text/truncate"
 	"fletch/master/state"
 )
 
@@ -139,9 +139,7 @@ func (a *Attempt) append(dst []byte, outcome, message string) []byte {
 	text(outcome)
 	numbers(a.Wait, a.Read, a.Spill, a.Write, a.RowsIn, a.BytesIn, a.RowsOut, a.BytesOut, a.ShuffledBytes, a.SpilledBytes, a.PeakBytes)
 	dst = dst[:len(dst)-1]
-	if len(message) > maxError {
-		message = strings.ToValidUTF8(message[:maxError], "") + " …"
-	}
+	message = truncate.Marked(message, maxError, " …")
 	hasCalls := a.Calls != plan.CallCounts{}
 	if message != "" || hasCalls {
 		dst = appendJSON(append(dst, ','), message)

@@ -5,7 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"strings"
+
+	"fletch/internal/text/truncate"
 )
 
 // LogLine is a line that the job's code logged or printed.
@@ -25,9 +26,7 @@ const (
 
 // Log appends a line of the job's log to dst.
 func Log(dst []byte, l LogLine) []byte {
-	if len(l.Text) > maxLogText {
-		l.Text = strings.ToValidUTF8(l.Text[:maxLogText], "") + " …"
-	}
+	l.Text = truncate.Marked(l.Text, maxLogText, " …")
 	return line(dst, struct {
 		Event string `json:"event"`
 		LogLine

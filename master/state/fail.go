@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"fletch/fault"
+	"fletch/internal/text/truncate"
 )
 
 // Limits for a failure's text in bytes. The text is replicated, and a panic's stack can be long. Once maxLong attempts
@@ -95,12 +95,7 @@ func (c Fail) change(j *Job, ws workers) (*Job, error) {
 }
 
 // cut shortens a text to at most this many bytes, and marks the cut.
-func cut(s string, most int) string {
-	if len(s) <= most {
-		return s
-	}
-	return strings.ToValidUTF8(s[:most], "") + " ..."
-}
+func cut(s string, most int) string { return truncate.Marked(s, most, " ...") }
 
 // blames reports whether every attempt in lost wrote output that the stage reads, or read before it was replaced. If not,
 // the report is wrong, and the failure counts against the reader.

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"unicode"
+
+	"fletch/internal/text/truncate"
 )
 
 // Error says what is wrong with a value.
@@ -75,12 +77,12 @@ func (t *Text) excerpt(from, to int) string {
 	}
 	more := ""
 	if len(part) > most {
-		part, more = part[:most], "..."
+		more = "..."
 	}
 	return strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {
 			return r
 		}
 		return ' '
-	}, strings.ToValidUTF8(string(part), "")) + more
+	}, truncate.Prefix(string(part), most)) + more
 }

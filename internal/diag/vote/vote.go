@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"fletch/internal/text/truncate"
 )
 
 // Kind says what unanimous votes lead to. It begins the names of their counters.
@@ -150,8 +152,5 @@ func mostCommon(votes map[string]int64) (best string, voters int64) {
 // Shorten limits the length of a text, and makes it valid UTF-8, as the names of counters must be.
 func Shorten(text string) string {
 	text = strings.ToValidUTF8(text[:min(len(text), 2*maxBytes)], "\uFFFD")
-	if len(text) <= maxBytes {
-		return text
-	}
-	return strings.ToValidUTF8(text[:maxBytes-len("...")], "") + "..."
+	return truncate.Within(text, maxBytes, "...")
 }
