@@ -5,6 +5,7 @@ package fault
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"syscall"
 )
@@ -58,6 +59,11 @@ func WithClass(c Class, err error) error {
 		return nil
 	}
 	return &classified{error: err, class: c}
+}
+
+// Permanentf formats an error like fmt.Errorf, and gives it the class Permanent.
+func Permanentf(format string, args ...any) error {
+	return WithClass(Permanent, fmt.Errorf(format, args...))
 }
 
 // As returns err with class c, or nil if err is nil.

@@ -22,6 +22,7 @@ func TestClassOf(t *testing.T) {
 		{"user", WithClass(User, plain), User},
 		{"wrapped", fmt.Errorf("read: %w", WithClass(FetchFailed, plain)), FetchFailed},
 		{"outermost", WithClass(Permanent, fmt.Errorf("write: %w", WithClass(User, plain))), Permanent},
+		{"formatted", Permanentf("write: %w", WithClass(User, plain)), Permanent},
 		{"joined", errors.Join(plain, WithClass(Fenced, plain)), Fenced},
 		{"context", ended.Err(), Cancelled},
 		{"wrapped context", fmt.Errorf("wait: %w", context.Canceled), Cancelled},

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"fletch/fault"
 	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 	"fletch/storage/internal/glob"
@@ -87,7 +88,7 @@ func AbsoluteInputs(g *plan.Graph) error {
 // checkName rejects names that are certainly mistakes, or that must not be stored with a job.
 func checkName(what, name string) error {
 	if what == "output" && name == "/dev/stdout" {
-		return permanentf("output %s: an output is a directory; for standard output, write -", name)
+		return fault.Permanentf("output %s: an output is a directory; for standard output, write -", name)
 	}
 	if err := checkHome(what, name); err != nil {
 		return err
@@ -104,7 +105,7 @@ func checkJoined(what, name string) error {
 	if !ok || packages[scheme] == "" || strings.HasPrefix(rest, "/") {
 		return nil
 	}
-	return permanentf("%[1]s %[2]s:/...: the name needs two slashes, %[2]s://. If the job makes it with filepath.Join or path.Join, which remove one, "+
+	return fault.Permanentf("%[1]s %[2]s:/...: the name needs two slashes, %[2]s://. If the job makes it with filepath.Join or path.Join, which remove one, "+
 		`write dir + "/name" instead (if a directory is named %[2]s:, write ./%[2]s:)`, what, scheme)
 }
 
@@ -115,7 +116,7 @@ func checkHome(what, name string) error {
 	if !ok {
 		return nil
 	}
-	return permanentf("%[1]s %[2]s: the shell has not replaced ~ with your home directory: write --%[1]s %[2]s, without = and without quotes, "+
+	return fault.Permanentf("%[1]s %[2]s: the shell has not replaced ~ with your home directory: write --%[1]s %[2]s, without = and without quotes, "+
 		"or --%[1]s=$HOME/%[3]s (if a directory is named ~, write ./~)", what, name, rest)
 }
 

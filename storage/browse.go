@@ -5,6 +5,8 @@ import (
 	"context"
 	"slices"
 	"strings"
+
+	"fletch/fault"
 )
 
 // Resolve checks the name of an input, and returns it as an absolute path or as a URL without the options of its store, and these options.
@@ -40,7 +42,7 @@ func Browse(ctx context.Context, prefix, options, after string, most int) (found
 	}
 	files, more, err := list(ctx, prefix, most)
 	if more && err == nil {
-		return nil, permanentf("%s has more than %d files: remove the outdated ones", prefix, most)
+		return nil, fault.Permanentf("%s has more than %d files: remove the outdated ones", prefix, most)
 	}
 	for _, f := range files {
 		if f.Name > after && !strings.Contains(f.Name[len(prefix):], "/") {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 
+	"fletch/fault"
 	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 )
@@ -56,7 +57,7 @@ func NewDirectoryParts(o Output, attempt string, partition int) *DirectoryParts 
 // Create begins the next file, which belongs in a directory. The caller must call Add or PartWriter.Discard.
 func (d *DirectoryParts) Create(directory string) (*PartWriter, error) {
 	if d.created == plan.MaxFiles {
-		return nil, permanentf("one task would write more than %d files: write larger ones, divide the input with Repartition, or give sink.By columns with fewer values", plan.MaxFiles)
+		return nil, fault.Permanentf("one task would write more than %d files: write larger ones, divide the input with Repartition, or give sink.By columns with fewer values", plan.MaxFiles)
 	}
 	var w *PartWriter
 	var err error
@@ -174,7 +175,7 @@ func (o *dirOutput) readList(p plan.Part) (listed []directoryPart, err error) {
 		return nil, err
 	}
 	if is := crc32.Checksum(text, castagnoli); is != p.CRC32C {
-		return nil, permanentf("%s has the checksum %08x, but was committed with %08x", path, is, p.CRC32C)
+		return nil, fault.Permanentf("%s has the checksum %08x, but was committed with %08x", path, is, p.CRC32C)
 	}
 	for d := json.NewDecoder(bytes.NewReader(text)); d.More(); {
 		var p directoryPart
@@ -182,7 +183,7 @@ func (o *dirOutput) readList(p plan.Part) (listed []directoryPart, err error) {
 			return nil, fmt.Errorf("read %s: %w", path, err)
 		}
 		if !nameForm.MatchString(p.Part.Name) || !filepath.IsLocal(p.Directory) {
-			return nil, permanentf("%s names %q in %q, which is not a part of an output", path, p.Part.Name, p.Directory)
+			return nil, fault.Permanentf("%s names %q in %q, which is not a part of an output", path, p.Part.Name, p.Directory)
 		}
 		listed = append(listed, p)
 	}

@@ -68,7 +68,7 @@ func folder(ctx context.Context, root, below string) (Folder, error) {
 	if p, ok := p.(FolderProvider); ok {
 		return p.Folder(ctx, root, below)
 	}
-	return nil, permanentf("Fletch can't write to %s://: give a path, or the URL of an object store", schemeOf(root))
+	return nil, fault.Permanentf("Fletch can't write to %s://: give a path, or the URL of an object store", schemeOf(root))
 }
 
 // localFolder is a Folder in the file system.
@@ -258,11 +258,11 @@ func (f localFolder) explain(err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, unix.EROFS):
-		return fault.OfMachine(permanentf("the job may not read and write %s: grant the permission, or name another directory: %w", f, err))
+		return fault.OfMachine(fault.Permanentf("the job may not read and write %s: grant the permission, or name another directory: %w", f, err))
 	case errors.Is(err, unix.ENOTDIR), errors.Is(err, fs.ErrExist), errors.Is(err, unix.ENAMETOOLONG):
-		return permanentf("%s can't be a directory: name another one: %w", f, err)
+		return fault.Permanentf("%s can't be a directory: name another one: %w", f, err)
 	case errors.Is(err, unix.EISDIR):
-		return permanentf("%s has a directory in the place of a file: remove that directory: %w", f, err)
+		return fault.Permanentf("%s has a directory in the place of a file: remove that directory: %w", f, err)
 	}
 	return ofMachine(fmt.Errorf("use the directory %s: %w", f, err))
 }

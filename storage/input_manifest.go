@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"fletch/fault"
 	"fletch/internal/files/fileref"
 	"fletch/internal/files/ledger"
 	"fletch/internal/files/manifest"
@@ -41,7 +42,7 @@ func (l *listing) checkPartSizes(ctx context.Context, pattern string, t *tables)
 		for _, p := range manifest.Parse(text).Parts {
 			size, listed := sizes[dir+p.Name]
 			if hasSize := p.Bytes > 0 || p.CRC32C != ""; listed && hasSize && size != p.Bytes {
-				return none, permanentf("input %s has %d bytes, but %s says %d: restore the part (in a clone with "+
+				return none, fault.Permanentf("input %s has %d bytes, but %s says %d: restore the part (in a clone with "+
 					"Git LFS, run git lfs pull), or delete it; to read it as it is, %s",
 					dir+p.Name, size, manifestName, p.Bytes, advice)
 			}

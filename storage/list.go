@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/engine/plan/where"
+	"fletch/fault"
 	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 	"fletch/storage/internal/glob"
@@ -123,7 +124,7 @@ func (local) list(ctx context.Context, pattern string, conditions []where.Condit
 	case !glob.Is(path):
 		return listing{}, cmp.Or(refuseAnnexLink(path), missingf(pattern, nil, "input %s does not exist", pattern))
 	case !doublestar.ValidatePattern(path):
-		return listing{}, permanentf("input %s is not a valid glob: check its brackets and braces", pattern)
+		return listing{}, fault.Permanentf("input %s is not a valid glob: check its brackets and braces", pattern)
 	default:
 		w.base, w.glob = doublestar.SplitPattern(path)
 		if _, err := statCurrent(w.base); isMissing(err) {
@@ -196,9 +197,9 @@ func (l *listing) whyEmpty(conditions []where.Condition) (text string) {
 // the cause instead.
 func missingf(pattern string, conditions []where.Condition, format string, args ...any) error {
 	if len(conditions) > 0 {
-		return permanentf(format, args...)
+		return fault.Permanentf(format, args...)
 	}
-	return permanentf("%s%.0w", fmt.Sprintf(format, args...), &plan.MissingInputError{Pattern: pattern})
+	return fault.Permanentf("%s%.0w", fmt.Sprintf(format, args...), &plan.MissingInputError{Pattern: pattern})
 }
 
 // checkReadable finds missing permissions now, instead of in the middle of the job.
@@ -215,11 +216,11 @@ func listError(err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, fs.ErrPermission):
-		return permanentf("this user may not read the input: grant the permission or name other files: %w", err)
+		return fault.Permanentf("this user may not read the input: grant the permission or name other files: %w", err)
 	case isMissing(err):
-		return permanentf("the input is a dangling symbolic link, or was removed during the listing: %w", err)
+		return fault.Permanentf("the input is a dangling symbolic link, or was removed during the listing: %w", err)
 	case errors.Is(err, unix.ELOOP):
-		return permanentf("the input is a symbolic link to itself: remove it: %w", err)
+		return fault.Permanentf("the input is a symbolic link to itself: remove it: %w", err)
 	}
 	return fmt.Errorf("list input: %w", err)
 }

@@ -50,7 +50,7 @@ func listPattern(ctx context.Context, pattern string, filter *consumedFilter, ta
 	// This may be an inbox that is empty today, with a directory to which its consumed files were moved.
 	isUnfamiliar := filter != nil && filter.list.Len() > 0 && filter.dropped() == before
 	if isUnfamiliar && len(found.files) > 0 && path.Ext(name) == "" {
-		return listing{}, permanentf("input %s matches only directories, in which the job has consumed no file: "+
+		return listing{}, fault.Permanentf("input %s matches only directories, in which the job has consumed no file: "+
 			"write %[1]s/ to read them, or a pattern that does not match them, such as %[1]s.*", name)
 	}
 	return found, err
@@ -88,7 +88,7 @@ func (l *listing) checkDirectories(ctx context.Context, pattern string, files []
 			continue
 		}
 		if skipped, err := list(ctx, dir+"/"+pattern[len(name):], keepAll(), tables); err != nil || len(skipped.files) > 0 {
-			return permanentf("input %s matches the directory %s too, but would skip its files: "+
+			return fault.Permanentf("input %s matches the directory %s too, but would skip its files: "+
 				"add the pattern %[1]s/ to read them, as with source.Also, or move the directory away", name, dir)
 		}
 	}
@@ -106,7 +106,7 @@ func (l *listing) checkNoSwitch(ctx context.Context, pattern string, filter *con
 	if filter.count == matched {
 		return unlessPermanent(err) // it may be an archive that the job may not read
 	}
-	return permanentf("input %s matches directories in which the job has consumed files, but would skip them, because "+
+	return fault.Permanentf("input %s matches directories in which the job has consumed files, but would skip them, because "+
 		"it now matches %s too: write %[1]s/ to read only the directories, or move the file away",
 		withoutOptions(pattern), l.files[0].Name)
 }

@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"fletch/engine/plan/where"
+	"fletch/fault"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
@@ -126,7 +127,7 @@ func (w *walk) dropUnpublished(dir string, before fs.FileInfo, first int, named 
 	}
 	m, r := manifest.Parse(text), staged.reservation
 	if r != nil && after == nil && r.Mode != plan.Append && named {
-		return false, permanentf("%s is the output of job %s, which has not published it yet: "+
+		return false, fault.Permanentf("%s is the output of job %s, which has not published it yet: "+
 			"wait until the job has ended", dir, r.Job)
 	}
 	if r != nil {
@@ -207,7 +208,7 @@ func readReservation(dir string) (r *storedReservation, _ error) {
 		return nil, err
 	}
 	if json.Unmarshal(text, &r) != nil || r == nil {
-		return nil, permanentf("the reservation %s %w: if no job is running, clear it with fletch runs abandon "+
+		return nil, fault.Permanentf("the reservation %s %w: if no job is running, clear it with fletch runs abandon "+
 			"and the arguments of the job that writes there", path, errDamagedReservation)
 	}
 	return r, nil

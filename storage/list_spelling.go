@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"fletch/fault"
 	"fletch/internal/sys/platform"
 	"fletch/internal/sys/vfs"
 )
@@ -21,7 +22,7 @@ func checkPartitionSpelling(path string) error {
 	}
 	var spellings vfs.Spellings
 	if other, ok := errors.AsType[*vfs.SpellingError](spellings.Check("/", absolute[1:])); ok {
-		return permanentf("input %s: %w: spell the path as it is stored", path, other)
+		return fault.Permanentf("input %s: %w: spell the path as it is stored", path, other)
 	}
 	return nil
 }

@@ -18,11 +18,11 @@ type local struct{}
 // localPath turns a name into a clean path.
 func localPath(name string) (string, error) {
 	if name == "" {
-		return "", permanentf("an input or output has no name: give a path")
+		return "", fault.Permanentf("an input or output has no name: give a path")
 	}
 	path, isURL := strings.CutPrefix(name, "file://")
 	if isURL && !strings.HasPrefix(path, "/") {
-		return "", permanentf("%s: a file URL needs an absolute path and therefore three slashes, as in file:///data", name)
+		return "", fault.Permanentf("%s: a file URL needs an absolute path and therefore three slashes, as in file:///data", name)
 	}
 	return filepath.Clean(path), nil
 }
@@ -70,11 +70,11 @@ func notRegular(path string, mode fs.FileMode) error {
 	case mode.IsDir():
 		kind = "directory"
 	case mode&fs.ModeNamedPipe != 0:
-		return permanentf("input %s is a named pipe: only regular files can be read by name; send it to standard input, and name the input -", path)
+		return fault.Permanentf("input %s is a named pipe: only regular files can be read by name; send it to standard input, and name the input -", path)
 	case mode&fs.ModeSocket != 0:
 		kind = "socket"
 	case mode&fs.ModeDevice != 0:
 		kind = "device"
 	}
-	return permanentf("input %s is a %s: only regular files can be read", path, kind)
+	return fault.Permanentf("input %s is a %s: only regular files can be read", path, kind)
 }

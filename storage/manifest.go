@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"fletch/fault"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
@@ -96,12 +97,12 @@ func readManifest(dir string) (m manifest.Manifest, err error) {
 // checkParts refuses parts that can't be published. A job that consumes files may have none, because it only adopts them.
 func checkParts(parts, quarantine []plan.Part, consumes bool) error {
 	if len(parts) == 0 && !consumes {
-		return permanentf("the output has no parts: an empty result has one empty part")
+		return fault.Permanentf("the output has no parts: an empty result has one empty part")
 	}
 	seen := make(map[string]bool, len(parts))
 	for _, p := range slices.Concat(parts, quarantine) {
 		if !nameForm.MatchString(strings.TrimSuffix(p.Name, plan.ListMark)) || seen[p.Name] {
-			return permanentf("output part %q is invalid or named twice", p.Name)
+			return fault.Permanentf("output part %q is invalid or named twice", p.Name)
 		}
 		seen[p.Name] = true
 	}

@@ -33,7 +33,7 @@ type newFiles struct {
 
 func (n *newFiles) list(ctx context.Context) error {
 	if len(n.scope.outputs) == 0 {
-		return permanentf("%v: OnlyNewFiles needs an output that appends to a directory, which records the consumed files",
+		return fault.Permanentf("%v: OnlyNewFiles needs an output that appends to a directory, which records the consumed files",
 			n.sources[0].node)
 	}
 	if err := n.openPositions(); err != nil {

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 
+	"fletch/fault"
 	"fletch/internal/plan"
 )
 
@@ -50,14 +51,14 @@ func OutputID(job string, sink int) string { return fmt.Sprintf("%s-%d", job, si
 // checkOutput validates the arguments of a new output.
 func checkOutput(jobID string, loc plan.Location) error {
 	if !validName(jobID, maxJobID) || strings.HasSuffix(jobID, deadSuffix) {
-		return permanentf("job id %q: it must have up to %d letters, digits, dots, dashes and underscores, and must not begin with a dot or end in %s",
+		return fault.Permanentf("job id %q: it must have up to %d letters, digits, dots, dashes and underscores, and must not begin with a dot or end in %s",
 			jobID, maxJobID, deadSuffix)
 	}
 	if loc.Path == plan.Stdio {
-		return permanentf("the output - is standard output, which only a job that runs in one process can write: name a directory (if it is named -, write ./-)")
+		return fault.Permanentf("the output - is standard output, which only a job that runs in one process can write: name a directory (if it is named -, write ./-)")
 	}
 	if !suffixForm.MatchString(loc.Suffix) {
-		return permanentf("output suffix %q: it must be a dot followed by letters, digits and dots", loc.Suffix)
+		return fault.Permanentf("output suffix %q: it must be a dot followed by letters, digits and dots", loc.Suffix)
 	}
 	return nil
 }
@@ -80,10 +81,10 @@ func validName(name string, longest int) bool {
 // checkPartName validates the arguments of Create.
 func checkPartName(attempt string, partition int) error {
 	if !validName(attempt, maxAttempt) {
-		return permanentf("attempt %q: it must have up to %d letters, digits, dots, dashes and underscores, and must not begin with a dot", attempt, maxAttempt)
+		return fault.Permanentf("attempt %q: it must have up to %d letters, digits, dots, dashes and underscores, and must not begin with a dot", attempt, maxAttempt)
 	}
 	if partition < 0 {
-		return permanentf("attempt %s: partition %d is negative", attempt, partition)
+		return fault.Permanentf("attempt %s: partition %d is negative", attempt, partition)
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"fletch/fault"
 	"fletch/internal/files/consumed"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
@@ -46,7 +47,7 @@ func openConsumed(ctx context.Context, loc plan.Location) (consumed.Output, erro
 	} else if c, ok := o.(consumingOutput); ok {
 		return c.Consumed(ctx)
 	} else if o != nil {
-		return consumed.Output{}, permanentf("output %s: this store can't keep a list of consumed files: choose another output", loc.Path)
+		return consumed.Output{}, fault.Permanentf("output %s: this store can't keep a list of consumed files: choose another output", loc.Path)
 	}
 	path, err := localPath(loc.Path)
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/bmatcuk/doublestar/v4"
 
+	"fletch/fault"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 	"fletch/storage/internal/glob"
@@ -39,7 +40,7 @@ func findCopied(ctx context.Context, g *plan.Graph, splits map[int][]plan.Split)
 	}
 	defer func() { err = errors.Join(err, original.Close()) }()
 	if original.Manifest.Job == "" {
-		return permanentf("it is not the output of a job, because it has no %s of Fletch: give sink.CopyOf the directory that the job reads", manifestName)
+		return fault.Permanentf("it is not the output of a job, because it has no %s of Fletch: give sink.CopyOf the directory that the job reads", manifestName)
 	}
 	from, to, err := realDirectories(sink.Sink)
 	if err != nil {
@@ -53,7 +54,7 @@ func findCopied(ctx context.Context, g *plan.Graph, splits map[int][]plan.Split)
 		return err
 	}
 	if appending := (plan.Location{Mode: plan.Append, Suffix: sink.Sink.Suffix, By: sink.Sink.By}); original.Manifest.CheckCompatible("", appending) != nil {
-		return permanentf("it has parts such as %s, so the job that appends to it could not go on: give the copy the same format, and the same sink.By",
+		return fault.Permanentf("it has parts such as %s, so the job that appends to it could not go on: give the copy the same format, and the same sink.By",
 			original.Manifest.Parts[0].Name)
 	}
 	found := *source.Source.Found
@@ -81,17 +82,17 @@ func checkReadsAll(g *plan.Graph, splits map[int][]plan.Split, dir string, m man
 	}
 	for _, p := range m.Parts {
 		if !read[p.Name] && p.Bytes > 0 {
-			return nil, permanentf("the job does not read its part %s, so the copy would lack records: read the whole directory; "+
+			return nil, fault.Permanentf("the job does not read its part %s, so the copy would lack records: read the whole directory; "+
 				"if that part was just appended, run the job again; if it was deleted, append to the output once", p.Name)
 		}
 		delete(read, p.Name)
 	}
 	if len(read) > 0 {
-		return nil, permanentf("the job reads %s, which its %s does not name: move that file away; if the output was just replaced, run the job again",
+		return nil, fault.Permanentf("the job reads %s, which its %s does not name: move that file away; if the output was just replaced, run the job again",
 			slices.Min(slices.Collect(maps.Keys(read))), manifestName)
 	}
 	if source == nil {
-		return nil, permanentf("the job reads no files: read the whole directory")
+		return nil, fault.Permanentf("the job reads no files: read the whole directory")
 	}
 	return source, nil
 }

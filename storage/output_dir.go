@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"fletch/fault"
 	"fletch/internal/coord/lease"
 	"fletch/internal/diag/failpoint"
 	"fletch/internal/files/manifest"
@@ -177,7 +178,7 @@ func claimStaging(dir string) (*lockedDir, error) {
 		return nil, err
 	}
 	if errors.Is(err, os.ErrExist) {
-		return nil, permanentf("this job is already writing the output: staging directory %s is in use", dir)
+		return nil, fault.Permanentf("this job is already writing the output: staging directory %s is in use", dir)
 	}
 	// Some file systems can't rename a directory that contains an open file. If they can't rename any directory, the
 	// output could not be published either.
@@ -275,7 +276,7 @@ func (o *dirOutput) explain(err error) error {
 		if err := o.syncName(); err != nil { // the caller takes a duplicate for a success
 			return err
 		}
-		err = o.wrap(permanentf("%w", ErrDuplicate))
+		err = o.wrap(fault.Permanentf("%w", ErrDuplicate))
 	}
 	if lost {
 		return fmt.Errorf("%w: %w", ErrNotStaged, err)

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"fletch/fault"
 	"fletch/internal/coord/backoff"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
@@ -75,14 +76,14 @@ func (s stagedState) lost(dir string, hasManifest bool) error {
 		return hiddenError(path, hidden)
 	}
 	if r := s.reservation; r != nil && r.Previous != "" {
-		return permanentf("%s %w, although it was there when job %s began: %s",
+		return fault.Permanentf("%s %w, although it was there when job %s began: %s",
 			path, errLost, r.Job, manifest.LostAdvice)
 	}
 	return nil
 }
 
 func hiddenError(path, hidden string) error {
-	return permanentf("%s %w, because the file system has hidden it in a rename that failed: "+
+	return fault.Permanentf("%s %w, because the file system has hidden it in a rename that failed: "+
 		"when no job is running, copy %s to that name", path, errLost, hidden)
 }
 

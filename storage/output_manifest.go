@@ -61,7 +61,7 @@ type manifestOutput struct {
 
 func newManifestOutput(jobID, path string, loc plan.Location) (ManifestOutput, error) {
 	if openManifestOutput == nil {
-		return nil, permanentf("output %s is committed by manifest, which this program can't do: "+
+		return nil, fault.Permanentf("output %s is committed by manifest, which this program can't do: "+
 			"run the job with package local or on a cluster", path)
 	}
 	return &manifestOutput{openManifestOutput(jobID, path, loc), path, loc}, nil

@@ -7,6 +7,7 @@ import (
 	"io"
 	"sync"
 
+	"fletch/fault"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 )
@@ -94,7 +95,7 @@ func (o *memOutput) Publish(parts []plan.Part, _ ...plan.Part) error {
 			return fmt.Errorf("publish output %s: part %s is missing", o.path, p.Name)
 		}
 		if int64(f.Len()) != p.Bytes {
-			return permanentf("publish output %s: part %s has %d bytes, but %d were committed", o.path, p.Name, f.Len(), p.Bytes)
+			return fault.Permanentf("publish output %s: part %s has %d bytes, but %d were committed", o.path, p.Name, f.Len(), p.Bytes)
 		}
 		content[i] = f.Bytes()
 	}

@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strings"
 
+	"fletch/fault"
 	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 )
@@ -44,7 +45,7 @@ func (o *dirOutput) checkSpelling(dir string) error {
 
 func explainSpelling(err error) error {
 	if _, ok := errors.AsType[*vfs.SpellingError](err); ok {
-		return permanentf("%w, so rows would be in the wrong partition: give the values one spelling, for example with "+
+		return fault.Permanentf("%w, so rows would be in the wrong partition: give the values one spelling, for example with "+
 			"strings.ToLower, or write to a file system that keeps such names apart", err)
 	}
 	return err
@@ -57,7 +58,7 @@ var stagedForm = regexp.MustCompile(`\.\d{5,}$`)
 // a path outside its sandbox. No file there has the name of a part.
 func (o *dirOutput) staged(name string) (string, error) {
 	if !stagedForm.MatchString(name) {
-		return "", permanentf("%q is not the name of a part", name)
+		return "", fault.Permanentf("%q is not the name of a part", name)
 	}
 	return filepath.Join(o.staging.dir, name), nil
 }
@@ -68,7 +69,7 @@ func (o *dirOutput) move(p plan.Part, from, to string) error {
 		return err
 	}
 	if found.Size() != p.Bytes {
-		return permanentf("part %s has %d bytes, but %d were committed", p.Name, found.Size(), p.Bytes)
+		return fault.Permanentf("part %s has %d bytes, but %d were committed", p.Name, found.Size(), p.Bytes)
 	}
 	err = vfs.Link(from, to)
 	if vfs.IsLinkless(err) {
@@ -94,7 +95,7 @@ func (o *dirOutput) placed(p plan.Part, from, to string, err error) error {
 	case vfs.SameFile(part, there):
 		return nil
 	default:
-		return permanentf("%s was already made from another part, not from %s", filepath.Base(to), p.Name)
+		return fault.Permanentf("%s was already made from another part, not from %s", filepath.Base(to), p.Name)
 	}
 }
 
@@ -111,7 +112,7 @@ func copyContent(w io.Writer, path string, p plan.Part) error {
 		return fmt.Errorf("copy %s: %w", path, err)
 	}
 	if n != p.Bytes || sum.Sum32() != p.CRC32C {
-		return permanentf("%s has %d bytes with the checksum %08x, but part %s was committed with %d and %08x",
+		return fault.Permanentf("%s has %d bytes with the checksum %08x, but part %s was committed with %d and %08x",
 			path, n, sum.Sum32(), p.Name, p.Bytes, p.CRC32C)
 	}
 	return nil

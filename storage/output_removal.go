@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"fletch/fault"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 	"fletch/internal/sys/durable"
@@ -35,7 +36,7 @@ func CheckRemoval(ctx context.Context, loc plan.Location, r plan.Removal) error 
 	} else if repaired, ok := o.(repairedOutput); ok {
 		return repaired.CheckRemoval(ctx, r)
 	} else if o != nil {
-		return permanentf("the store of %s can't remove rows", loc.Path)
+		return fault.Permanentf("the store of %s can't remove rows", loc.Path)
 	}
 	if len(r.Files) == 0 {
 		return nil
@@ -61,7 +62,7 @@ func checkAllNamed(ctx context.Context, loc plan.Location) error {
 	files, err := unnamedFiles(ctx, loc, m)
 	for _, f := range files {
 		if base := filepath.Base(f.Name); strings.HasPrefix(base, "part-") || strings.HasSuffix(base, loc.Suffix) {
-			return permanentf("it has data files of other programs, such as %s, whose rows may be doubled: move "+
+			return fault.Permanentf("it has data files of other programs, such as %s, whose rows may be doubled: move "+
 				"them away", f.Name)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"fletch/fault"
 	"fletch/internal/files/manifest"
 	"fletch/internal/sys/vfs"
 )
@@ -82,7 +83,7 @@ func readSnapshot(path string) (snapshot, error) {
 	}
 	s, ok := parseSnapshot(string(text))
 	if !ok {
-		return nil, permanentf("%s is damaged", path)
+		return nil, fault.Permanentf("%s is damaged", path)
 	}
 	return s, nil
 }

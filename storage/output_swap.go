@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 
+	"fletch/fault"
 	"fletch/internal/diag/failpoint"
 	"fletch/internal/files/ledger"
 	"fletch/internal/files/manifest"
@@ -78,11 +79,11 @@ func probeSwap(staging, path string, mode plan.Mode) error {
 	err := errors.Join(vfs.Mkdir(a, 0o777), vfs.Mkdir(b, 0o777), vfs.WriteFile(file, nil, 0o600))
 	if err == nil {
 		if err = vfs.Link(file, link); err != nil {
-			return permanentf("this file system can't exchange directories with their files, because it has no hard "+
+			return fault.Permanentf("this file system can't exchange directories with their files, because it has no hard "+
 				"links: remove the output first, or choose another: %w", err)
 		}
 		if err = trySwap(a, b); err != nil {
-			return permanentf("this file system can't exchange directories atomically (%w): add "+
+			return fault.Permanentf("this file system can't exchange directories atomically (%w): add "+
 				"sink.CommitByManifest() to the job's output, or remove the output first; with that option, other "+
 				"programs that list the directory during a commit may see only some of the new files, or both old "+
 				"and new ones", err)
@@ -134,7 +135,7 @@ func probeLinks(path, scratch string) error {
 		if moved, err := hasMoved(previous, path); moved || err != nil {
 			return err
 		}
-		return permanentf("this user can't keep the files that are there, because they can't be linked: %w", err)
+		return fault.Permanentf("this user can't keep the files that are there, because they can't be linked: %w", err)
 	}
 	return nil
 }
@@ -188,7 +189,7 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 // of an output. If it has a position or names of runs, it also needs locks, or a race could bring back earlier ones.
 func (o *dirOutput) checkSwappable(previous vfs.File, needsLocks bool) error {
 	if _, err := previous.TryLock(); needsLocks && isLockless(err) {
-		return permanentf("this file system has no locks, which an output with consumed files or names of runs needs: choose another output: %w", err)
+		return fault.Permanentf("this file system has no locks, which an output with consumed files or names of runs needs: choose another output: %w", err)
 	}
 	if err := checkPrevious(o.path, o.loc.Mode); err != nil || o.loc.Mode == plan.Append {
 		return err
@@ -306,7 +307,7 @@ func linkSubdirectory(from, to string, trial linkSample) error {
 func copyPermissions(from, to string) error {
 	err := vfs.CopyPermissions(from, to)
 	if errors.Is(err, vfs.ErrGroup) {
-		return permanentf("the new directory can't have the group of the old one, so others could lose access: "+
+		return fault.Permanentf("the new directory can't have the group of the old one, so others could lose access: "+
 			"remove the old one first: %w", err)
 	}
 	return err

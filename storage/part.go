@@ -110,10 +110,10 @@ func (w *PartWriter) wrap(err error) error {
 		return nil
 	}
 	if isFull(err) {
-		return permanentf("%w", explainFull(err))
+		return fault.Permanentf("%w", explainFull(err))
 	}
 	if errors.Is(err, unix.EFBIG) {
-		return permanentf("write the output: a file would be larger than the file system or ulimit -f allows: write smaller ones, with sink.FileSize: %w", err)
+		return fault.Permanentf("write the output: a file would be larger than the file system or ulimit -f allows: write smaller ones, with sink.FileSize: %w", err)
 	}
 	return ofMachine(fmt.Errorf("write output part %s: %w", w.part.Name, err))
 }

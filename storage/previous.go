@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"fletch/fault"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
@@ -54,7 +55,7 @@ func checkExisting(path string, mode plan.Mode, refuse func() (reason string, _ 
 
 func mayNotChange(path string, mode plan.Mode, reason string) error {
 	verb := [...]string{plan.Replace: "replace", plan.Append: "append to"}[mode]
-	return permanentf("output %s exists, and the job may not %s it: %s", path, verb, reason)
+	return fault.Permanentf("output %s exists, and the job may not %s it: %s", path, verb, reason)
 }
 
 // whyNotSwappable returns why a directory can't be exchanged for another one. It returns an empty string if it can.

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"fletch/fault"
 	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 )
@@ -39,7 +40,7 @@ func checkReplaced(g *plan.Graph, splits map[int][]plan.Split) error {
 				}
 				for dir, n := range replaced {
 					if strings.HasPrefix(target, dir) {
-						return permanentf("%v: the job may not replace %s, because it reads %s there: choose another output, or add sink.CopyOf to compact it",
+						return fault.Permanentf("%v: the job may not replace %s, because it reads %s there: choose another output, or add sink.CopyOf to compact it",
 							n, n.Sink.Path, f.Path)
 					}
 				}

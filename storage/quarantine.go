@@ -5,6 +5,7 @@ import (
 	"io"
 	"path/filepath"
 
+	"fletch/fault"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
@@ -25,7 +26,7 @@ func ReadQuarantine(ctx context.Context, o Output, w io.Writer, p plan.Part) err
 		ReadQuarantine(context.Context, io.Writer, plan.Part) error
 	})
 	if !ok {
-		return permanentf("the store of the first output can't read what it has staged: give --max-failed-records a number up to 10000")
+		return fault.Permanentf("the store of the first output can't read what it has staged: give --max-failed-records a number up to 10000")
 	}
 	return r.ReadQuarantine(ctx, w, p)
 }

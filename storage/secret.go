@@ -3,6 +3,8 @@ package storage
 import (
 	"slices"
 	"strings"
+
+	"fletch/fault"
 )
 
 // checkSecrets rejects a URL that contains credentials. The error omits the secret.
@@ -15,9 +17,9 @@ func checkSecrets(what, name string) error {
 	host, path, _ := strings.Cut(address[len(scheme)+len("://"):], "/")
 	if i := strings.LastIndexByte(host, '@'); i >= 0 {
 		if otherNames[scheme] == azureForm && strings.HasSuffix(host, ".core.windows.net") { // Hadoop's container@account
-			return permanentf("%s %s://...%s/%s: Fletch does not know this form: write %s", what, scheme, host[i:], path, azureForm)
+			return fault.Permanentf("%s %s://...%s/%s: Fletch does not know this form: write %s", what, scheme, host[i:], path, azureForm)
 		}
-		return permanentf("%s %s://%s/%s: the name contains a user or a password, and names are stored with the job and shown to others: download the file first, "+
+		return fault.Permanentf("%s %s://%s/%s: the name contains a user or a password, and names are stored with the job and shown to others: download the file first, "+
 			"or copy it to an object store, whose credentials come from the environment", what, scheme, host[i+1:], path)
 	}
 	if scheme == "file" {
@@ -28,7 +30,7 @@ func checkSecrets(what, name string) error {
 	}
 	for _, parameter := range strings.FieldsFunc(query, func(c rune) bool { return strings.ContainsRune("&;#", c) }) {
 		if parameter, _, _ = strings.Cut(parameter, "="); isSecret(parameter) {
-			return permanentf("%s %s: the parameter %s grants access to everyone who sees it, and names are stored with the job and shown to others: "+
+			return fault.Permanentf("%s %s: the parameter %s grants access to everyone who sees it, and names are stored with the job and shown to others: "+
 				"download the file first, or name it as s3://, gs:// or az://, whose credentials come from the environment", what, address, parameter)
 		}
 	}
@@ -45,11 +47,11 @@ func checkOptions(what, name string) error {
 	for option := range strings.SplitSeq(name[i+1:], "&") {
 		option, value, _ := strings.Cut(strings.ToLower(option), "=")
 		if option == "endpoint" && (strings.Contains(value, "@") || strings.Contains(value, "%40")) {
-			return permanentf("%s %s: the endpoint contains a user or a password, and names are stored with the job and shown to others: give it without, "+
+			return fault.Permanentf("%s %s: the endpoint contains a user or a password, and names are stored with the job and shown to others: give it without, "+
 				"and put the credentials where the store's own tools find them", what, name[:i])
 		}
 		if option == "sig" || strings.HasSuffix(option, "-signature") {
-			return permanentf("%s %s: the parameter %s grants access to everyone who sees it, and names are stored with the job and shown to others: "+
+			return fault.Permanentf("%s %s: the parameter %s grants access to everyone who sees it, and names are stored with the job and shown to others: "+
 				"leave out everything from the question mark on, and put the credentials where the store's own tools find them", what, name[:i], option)
 		}
 	}

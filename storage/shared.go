@@ -142,14 +142,14 @@ func sharedInStore(jobID string, loc plan.Location) (StoreOutput, error) {
 // sharedOutput returns an output for which sharedInStore has returned nil.
 func sharedOutput(jobID string, loc plan.Location) (*dirOutput, error) {
 	if strings.HasPrefix(loc.Path, memScheme) {
-		return nil, permanentf("output %s: a cluster can't keep an output in memory: give a path", loc.Path)
+		return nil, fault.Permanentf("output %s: a cluster can't keep an output in memory: give a path", loc.Path)
 	}
 	path, err := localPath(loc.Path)
 	if err != nil {
 		return nil, err
 	}
 	if !filepath.IsAbs(path) {
-		return nil, permanentf("output %s: a cluster needs an absolute path", path)
+		return nil, fault.Permanentf("output %s: a cluster needs an absolute path", path)
 	}
 	return dirOutputAt(path, loc, reservationOf(path, jobID)), nil
 }
@@ -171,7 +171,7 @@ func (o *joinedOutput) Create(attempt string, partition int) (*PartWriter, error
 }
 
 func (o *joinedOutput) Publish([]plan.Part, ...plan.Part) error {
-	return permanentf("output %s: only the commit step can publish it, not an attempt", o.path)
+	return fault.Permanentf("output %s: only the commit step can publish it, not an attempt", o.path)
 }
 
 func (*joinedOutput) Abort() error { return nil }
@@ -213,7 +213,7 @@ func (f durableFile) Sync() error {
 // not change, or can't be shared by several processes.
 func Vacant(loc plan.Location) error {
 	if strings.HasPrefix(loc.Path, memScheme) {
-		return permanentf("output %s: a cluster can't keep an output in memory: give a path", loc.Path)
+		return fault.Permanentf("output %s: a cluster can't keep an output in memory: give a path", loc.Path)
 	}
 	if o, err := storeOutput("vacant", loc); o != nil || err != nil {
 		if err == nil {

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"fletch/fault"
 	"fletch/internal/plan"
 	"fletch/storage/content"
 	"fletch/storage/internal/table"
@@ -140,7 +141,7 @@ func list(ctx context.Context, pattern string, filter *consumedFilter, tables *t
 	case len(out.files) > 0:
 		err = tables.checkProvided(ctx, p, pattern, &out)
 	case filter == nil && !isEmptyOutput(ctx, pattern):
-		err = permanentf("input %s holds no files%s", pattern, out.whyEmpty(tables.in.Where))
+		err = fault.Permanentf("input %s holds no files%s", pattern, out.whyEmpty(tables.in.Where))
 	}
 	return out, err
 }
@@ -159,7 +160,7 @@ func deduplicate(files []file) ([]file, error) {
 			known[target] = len(out)
 			out = append(out, f)
 		case out[i].version != f.version:
-			return nil, permanentf("input %s is found twice, but not as the same object. If the options after its names choose two stores, read each as a "+
+			return nil, fault.Permanentf("input %s is found twice, but not as the same object. If the options after its names choose two stores, read each as a "+
 				"dataset of its own, and combine them with engine.Union. If they mean the same store, give all names the same options. If there are none, "+
 				"the object was just replaced: run the job again", f.Name)
 		case out[i].linked && !f.linked:
@@ -298,7 +299,7 @@ func appendRanges(splits []plan.Split, f *file, ranges int64) []plan.Split {
 }
 
 func tooManySplits(total int64, limit int) error {
-	return permanentf("the input has %d bytes, which make more than %d splits: run the job on one part of the input at a time", total, limit)
+	return fault.Permanentf("the input has %d bytes, which make more than %d splits: run the job on one part of the input at a time", total, limit)
 }
 
 // plainBytes estimates the size of the text. Only text is compressed as a whole.

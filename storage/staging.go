@@ -195,12 +195,12 @@ func (s *staging) check() error {
 	case err == nil && info.IsDir():
 		return nil
 	case errors.Is(err, fs.ErrPermission):
-		return fault.OfMachine(permanentf("this user may not enter the staging directory %s: run all workers as the same user: %w", s.dir, err))
+		return fault.OfMachine(fault.Permanentf("this user may not enter the staging directory %s: run all workers as the same user: %w", s.dir, err))
 	case err != nil && !isMissing(err):
 		return fault.OfMachine(fmt.Errorf("staging directory: %w", err))
 	}
 	if holder, err := s.holder(); err == nil && holder != "" {
-		return permanentf("staging directory %s is gone, and job %s writes there now: this job has ended", s.dir, holder)
+		return fault.Permanentf("staging directory %s is gone, and job %s writes there now: this job has ended", s.dir, holder)
 	}
 	return fault.OfMachine(fmt.Errorf("staging directory %s %w", s.dir, ErrNotVisible))
 }

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"fletch/fault"
 	"fletch/internal/coord/lease"
 	"fletch/internal/sys/durable"
 	"fletch/internal/sys/vfs"
@@ -72,7 +73,7 @@ func (s *staging) renew() error {
 	return errors.Join(err, f.Close())
 }
 
-var errTakenOver = permanentf("%w: another job has taken over", ErrNotStaged)
+var errTakenOver = fault.Permanentf("%w: another job has taken over", ErrNotStaged)
 
 // keep marks the directory as kept. With pin, it also ends the lease and removes the lock. No release sweeps a directory that has files but no lock.
 func (s *staging) keep(pin bool) error {

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"fletch/fault"
 	"fletch/internal/sys/vfs"
 )
 
@@ -31,7 +32,7 @@ func stdinOf(name string) *os.File {
 func listStdin() (listing, error) {
 	f := stdin.Load()
 	if f == nil {
-		return listing{}, permanentf("the input - is standard input, which only a job that runs in one process can read: name a file (if it is named -, write ./-)")
+		return listing{}, fault.Permanentf("the input - is standard input, which only a job that runs in one process can read: name a file (if it is named -, write ./-)")
 	}
 	info, err := f.Stat()
 	if err != nil {

@@ -128,12 +128,12 @@ func providerOf(what, name string) (Provider, error) {
 		return p, nil
 	}
 	if pkg := packages[scheme]; pkg != "" {
-		return nil, permanentf("%s %s: this program has no access to %s: run the job with fletch run, or add import _ %q to it and run go mod tidy", what, name, scheme+"://", pkg)
+		return nil, fault.Permanentf("%s %s: this program has no access to %s: run the job with fletch run, or add import _ %q to it and run go mod tidy", what, name, scheme+"://", pkg)
 	}
 	if form := otherNames[strings.ToLower(scheme)]; form != "" {
-		return nil, permanentf("%s %s: Fletch does not know %s: write %s", what, name, scheme+"://", form)
+		return nil, fault.Permanentf("%s %s: Fletch does not know %s: write %s", what, name, scheme+"://", form)
 	}
-	return nil, permanentf("%s %s: Fletch does not know %s: name a path, or copy the data to an object store that it knows "+
+	return nil, fault.Permanentf("%s %s: Fletch does not know %s: name a path, or copy the data to an object store that it knows "+
 		"(if you have written a storage.Provider for %[3]s, import it in the job)", what, name, scheme+"://")
 }
 
@@ -145,11 +145,6 @@ func schemeOf(name string) string {
 		return scheme
 	}
 	return ""
-}
-
-// permanentf returns an error that a retry would not fix.
-func permanentf(format string, args ...any) error {
-	return fault.WithClass(fault.Permanent, fmt.Errorf(format, args...))
 }
 
 // isMissing reports whether err says that a file or a directory above it does not exist.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	"fletch/fault"
 	"fletch/internal/files/fileref"
 	"fletch/internal/plan"
 )
@@ -109,7 +110,7 @@ func storeOutput(jobID string, loc plan.Location) (StoreOutput, error) {
 	}
 	s, ok := p.(Store)
 	if !ok {
-		return nil, permanentf("output %s: Fletch can't write to %s: give a path, or the URL of an object store", loc.Path, scheme+"://")
+		return nil, fault.Permanentf("output %s: Fletch can't write to %s: give a path, or the URL of an object store", loc.Path, scheme+"://")
 	}
 	return s.Output(jobID, loc)
 }
@@ -134,7 +135,7 @@ type prober interface {
 type executorOutput struct{ StoreOutput }
 
 func (executorOutput) Publish([]plan.Part, ...plan.Part) error {
-	return permanentf("only the commit step can publish the output of a cluster's job, not an attempt")
+	return fault.Permanentf("only the commit step can publish the output of a cluster's job, not an attempt")
 }
 
 func (executorOutput) Abort() error { return nil }

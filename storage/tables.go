@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"fletch/fault"
 	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 	"fletch/storage/internal/glob"
@@ -144,7 +145,7 @@ func (t *tables) check(ctx context.Context, c *table.Checker, pattern string, in
 				advice += ", which has the option OnlyNewRows()"
 			}
 		}
-		return nil, permanentf("input %s: %w. %s. To read the files as they are, with any deleted, outdated or uncommitted rows, %s and build the job again",
+		return nil, fault.Permanentf("input %s: %w. %s. To read the files as they are, with any deleted, outdated or uncommitted rows, %s and build the job again",
 			pattern, err, advice, t.option())
 	}
 	if err != nil {

@@ -14,7 +14,6 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
 
 	"fletch/fault"
-	"fletch/storage/object/retry"
 )
 
 // account is a storage account and its credentials: its key, a SAS token, or if it has neither, an identity that azidentity finds.
@@ -48,10 +47,10 @@ func accountOf(options url.Values) (account, error) {
 	switch u, err := url.Parse(endpoint); {
 	case endpoint == "":
 	case err != nil || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Scheme != "https" && u.Scheme != "http":
-		return account{}, retry.Permanentf("the option endpoint is the URL of an account's blob service, such as http://127.0.0.1:10000/devstoreaccount1")
+		return account{}, fault.Permanentf("the option endpoint is the URL of an account's blob service, such as http://127.0.0.1:10000/devstoreaccount1")
 	case a.key == "" && endpoint != a.endpoint && !isAzure(u):
 		// Whoever names the endpoint could otherwise take the token, and use it for all that this machine may do.
-		return account{}, retry.Permanentf("tokens are sent only to Azure's own hosts: name the endpoint %s in AZURE_STORAGE_CONNECTION_STRING "+
+		return account{}, fault.Permanentf("tokens are sent only to Azure's own hosts: name the endpoint %s in AZURE_STORAGE_CONNECTION_STRING "+
 			"(BlobEndpoint=...;SharedAccessSignature=...), or set AZURE_STORAGE_KEY", endpoint)
 	default:
 		a.endpoint = endpoint

@@ -74,14 +74,14 @@ func (c *client) answered(where string, need right, answer *azcore.ResponseError
 	code := bloberror.Code(answer.ErrorCode)
 	switch code {
 	case bloberror.ContainerNotFound:
-		return retry.Permanentf("%s: this container does not exist: check both names, or create it: az storage container create --account-name %s --name %s",
+		return fault.Permanentf("%s: this container does not exist: check both names, or create it: az storage container create --account-name %s --name %s",
 			where, c.account.name, c.name)
 	case bloberror.BlobNotFound:
 		return notFound(where)
 	case bloberror.ConditionNotMet, bloberror.BlobAlreadyExists, bloberror.UnauthorizedBlobOverwrite:
 		return fmt.Errorf("%s: %w", where, object.ErrChanged)
 	case bloberror.BlobArchived, bloberror.BlobBeingRehydrated:
-		return retry.Permanentf("%s: it is archived: move it to the access tier Hot or Cool first, which takes some hours", where)
+		return fault.Permanentf("%s: it is archived: move it to the access tier Hot or Cool first, which takes some hours", where)
 	}
 	status := answer.StatusCode
 	switch {
@@ -90,7 +90,7 @@ func (c *client) answered(where string, need right, answer *azcore.ResponseError
 	case transport.IsTransientStatus(status):
 		return retry.Transient(fmt.Errorf("%s: Azure answers %s (%s)", where, answer.RawResponse.Status, answer.ErrorCode), transport.RetryAfter(answer.RawResponse.Header))
 	}
-	return retry.Permanentf("%s: Azure answers %s (%s)", where, answer.RawResponse.Status, answer.ErrorCode)
+	return fault.Permanentf("%s: Azure answers %s (%s)", where, answer.RawResponse.Status, answer.ErrorCode)
 }
 
 // clockSkew is how far a machine's clock may be off for Azure.

@@ -75,7 +75,7 @@ func (c *credentials) explain(err error) error {
 	if _, ok := errors.AsType[*noAccount](err); ok {
 		return fault.OfMachine(err)
 	}
-	return fault.OfMachine(retry.Permanentf("the credentials are refused (%w): %s", text, logIn))
+	return fault.OfMachine(fault.Permanentf("the credentials are refused (%w): %s", text, logIn))
 }
 
 // find looks for credentials where Google's own tools do.
@@ -90,9 +90,9 @@ func (c *credentials) find() error {
 	case err == nil:
 		return c.read(path, text)
 	case named:
-		return retry.Permanentf("read the file that GOOGLE_APPLICATION_CREDENTIALS names: %w", err)
+		return fault.Permanentf("read the file that GOOGLE_APPLICATION_CREDENTIALS names: %w", err)
 	case !errors.Is(err, fs.ErrNotExist):
-		return retry.Permanentf("read the credentials of gcloud: %w", err)
+		return fault.Permanentf("read the credentials of gcloud: %w", err)
 	}
 	c.tokens = oauth2.ReuseTokenSource(nil, &metadataSource{credentials: c})
 	c.project = os.Getenv("GOOGLE_CLOUD_QUOTA_PROJECT")
@@ -112,13 +112,13 @@ func (c *credentials) read(path string, text []byte) error {
 		Project string `json:"quota_project_id"`
 	}
 	if json.Unmarshal(text, &file) != nil {
-		return retry.Permanentf("%s: this is not a file with credentials: it has to be JSON, as gcloud writes it", path)
+		return fault.Permanentf("%s: this is not a file with credentials: it has to be JSON, as gcloud writes it", path)
 	}
 	// Tokens are fetched for as long as the process runs, whatever becomes of the request that was the first.
 	ctx := context.WithValue(context.Background(), oauth2.HTTPClient, &http.Client{Transport: c, Timeout: tryTimeout})
 	found, err := google.CredentialsFromJSONWithTypeAndParams(ctx, text, file.Type, google.CredentialsParams{Scopes: []string{scope}})
 	if err != nil {
-		return retry.Permanentf("%s: %w", path, errors.New(redact(err.Error())))
+		return fault.Permanentf("%s: %w", path, errors.New(redact(err.Error())))
 	}
 	c.tokens = found.TokenSource
 	c.project = cmp.Or(os.Getenv("GOOGLE_CLOUD_QUOTA_PROJECT"), file.Project)

@@ -14,7 +14,6 @@ import (
 
 	"fletch/fault"
 	"fletch/storage/object"
-	"fletch/storage/object/retry"
 	"fletch/storage/object/transport"
 )
 
@@ -94,23 +93,23 @@ func (c *client) explain(r request, err error) error {
 	}
 	switch {
 	case e.status == http.StatusNotFound && (r.absent == nil || e.code == "NoSuchBucket"):
-		return retry.Permanentf("gs://%s: there is no such bucket: check its name", c.bucket)
+		return fault.Permanentf("gs://%s: there is no such bucket: check its name", c.bucket)
 	case e.status == http.StatusNotFound:
 		return fmt.Errorf("%s: %w", name, r.absent)
 	case e.status == http.StatusPreconditionFailed:
 		return fmt.Errorf("%s: %w", name, object.ErrChanged)
 	case e.status == http.StatusBadRequest && strings.Contains(strings.ToLower(e.message), "requester pays"): // the JSON API has no code for it
-		return retry.Permanentf("%s: the bucket charges those who use it (%w): name the project that pays, as in gs://%s/dir?billing_project=ID", name, e, c.bucket)
+		return fault.Permanentf("%s: the bucket charges those who use it (%w): name the project that pays, as in gs://%s/dir?billing_project=ID", name, e, c.bucket)
 	case e.status == http.StatusUnauthorized && c.credentials == nil:
-		return retry.Permanentf("%s: not everybody may do this (%w): leave out anonymous=true, so that Fletch uses your credentials", name, e)
+		return fault.Permanentf("%s: not everybody may do this (%w): leave out anonymous=true, so that Fletch uses your credentials", name, e)
 	case e.status == http.StatusUnauthorized:
-		return fault.OfMachine(retry.Permanentf("%s: the store does not accept the credentials (%w): %s", name, e, logIn))
+		return fault.OfMachine(fault.Permanentf("%s: the store does not accept the credentials (%w): %s", name, e, logIn))
 	case e.status == http.StatusForbidden && c.billingProject != "":
-		return retry.Permanentf("%s: refused (%w): this needs %s on the bucket, and serviceusage.services.use on the project %s", name, e, r.right, c.billingProject)
+		return fault.Permanentf("%s: refused (%w): this needs %s on the bucket, and serviceusage.services.use on the project %s", name, e, r.right, c.billingProject)
 	case e.status == http.StatusForbidden:
-		return retry.Permanentf("%s: refused (%w): this needs %s on the bucket", name, e, r.right)
+		return fault.Permanentf("%s: refused (%w): this needs %s on the bucket", name, e, r.right)
 	}
-	return retry.Permanentf("%s: the store answers %d: %w", name, e.status, e)
+	return fault.Permanentf("%s: the store answers %d: %w", name, e.status, e)
 }
 
 // What requests need, in messages.

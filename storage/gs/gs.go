@@ -21,9 +21,9 @@ import (
 	"strconv"
 	"strings"
 
+	"fletch/fault"
 	"fletch/internal/auth/catalogcreds"
 	"fletch/storage/object"
-	"fletch/storage/object/retry"
 	"fletch/storage/object/transport"
 )
 
@@ -50,11 +50,11 @@ func open(_ context.Context, bucket string, options url.Values) (object.Client, 
 	c := &client{bucket: bucket, endpoint: defaultEndpoint, http: &http.Client{Transport: transport.New("gs", nil)}}
 	c.billingProject, c.vendedKey = options.Get("billing_project"), options.Get(catalogcreds.Option)
 	if !projectForm.MatchString(c.billingProject) {
-		return nil, retry.Permanentf("billing_project=%q: give the ID or the number of a project", c.billingProject)
+		return nil, fault.Permanentf("billing_project=%q: give the ID or the number of a project", c.billingProject)
 	}
 	anonymous, err := strconv.ParseBool(cmp.Or(options.Get("anonymous"), "false"))
 	if err != nil {
-		return nil, retry.Permanentf("anonymous=%s: write anonymous=true, or leave it out", options.Get("anonymous"))
+		return nil, fault.Permanentf("anonymous=%s: write anonymous=true, or leave it out", options.Get("anonymous"))
 	}
 	if host := os.Getenv("STORAGE_EMULATOR_HOST"); host != "" {
 		if !strings.Contains(host, "://") {

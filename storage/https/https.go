@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"strings"
 
+	"fletch/fault"
 	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/object"
@@ -56,14 +57,14 @@ func check(name string) error {
 		if invalid, ok := errors.AsType[*url.Error](err); ok {
 			err = invalid.Err
 		}
-		return retry.Permanentf("input %s is not a valid URL: %w", name, err)
+		return fault.Permanentf("input %s is not a valid URL: %w", name, err)
 	case u.Host == "":
-		return retry.Permanentf("input %s: the URL has no host", name)
+		return fault.Permanentf("input %s: the URL has no host", name)
 	case strings.ContainsAny(path, "*[]{}"):
-		return retry.Permanentf("input %s: a web server can't list its files, so name each one instead of a glob. If the file's name has these characters, "+
+		return fault.Permanentf("input %s: a web server can't list its files, so name each one instead of a glob. If the file's name has these characters, "+
 			"write %%2A for *, %%5B and %%5D for [ and ], and %%7B and %%7D for { and }", name)
 	case u.RawQuery == "" && (u.Path == "" || strings.HasSuffix(u.Path, "/")):
-		return retry.Permanentf("input %s is a directory, and a web server can't list its files: name each one", name)
+		return fault.Permanentf("input %s is a directory, and a web server can't list its files: name each one", name)
 	}
 	return nil
 }

@@ -25,10 +25,10 @@ const maxRedirects = 5
 
 func follow(next *http.Request, earlier []*http.Request) error {
 	if len(earlier) > maxRedirects {
-		return retry.Permanentf("the server redirects more than %d times", maxRedirects)
+		return fault.Permanentf("the server redirects more than %d times", maxRedirects)
 	}
 	if earlier[len(earlier)-1].URL.Scheme == "https" && next.URL.Scheme != "https" {
-		return retry.Permanentf("the server redirects from https to http, where anyone on the way could change the file: name the address to which it redirects, "+
+		return fault.Permanentf("the server redirects from https to http, where anyone on the way could change the file: name the address to which it redirects, "+
 			"if you trust the way there: http://%s%s", next.URL.Host, next.URL.Path)
 	}
 	return nil
@@ -102,7 +102,7 @@ func find(ctx context.Context, name string) (v version, err error) {
 		defer answer.Body.Close()
 		v = versionOf(answer.Header, answer.StatusCode == http.StatusOK, transport.FileSize(answer))
 		if v.size < 0 {
-			return retry.Permanentf("the server does not say how large the file is, so it can't be split into tasks: download it first, as with curl -o")
+			return fault.Permanentf("the server does not say how large the file is, so it can't be split into tasks: download it first, as with curl -o")
 		}
 		return nil
 	})
@@ -129,7 +129,7 @@ func get(ctx context.Context, name string, v version, offset, length int64) (io.
 			return nil, errors.Join(cut(err), answer.Body.Close())
 		}
 	case !strings.HasPrefix(answer.Header.Get("Content-Range"), begin):
-		return nil, errors.Join(retry.Permanentf("the server sends another part of the file than it is asked for"), answer.Body.Close())
+		return nil, errors.Join(fault.Permanentf("the server sends another part of the file than it is asked for"), answer.Body.Close())
 	}
 	return answer.Body, nil
 }

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"slices"
 
+	"fletch/fault"
 	"fletch/internal/coord/lease"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
-	"fletch/storage/object/retry"
 )
 
 // A cluster or a resumed run may abort a job while a stale process still publishes it. The manifest decides who was first:
@@ -98,7 +98,7 @@ func (o *output) retractManifest(ctx context.Context) error {
 	}
 	for _, name := range written {
 		if _, err := o.client.Stat(ctx, o.key(name)); errors.Is(err, ErrNotFound) {
-			return errors.Join(retry.Permanentf("%w: it was aborted", errEnded), o.client.DeleteVersion(ctx, o.key(manifestName), version))
+			return errors.Join(fault.Permanentf("%w: it was aborted", errEnded), o.client.DeleteVersion(ctx, o.key(manifestName), version))
 		} else if err != nil {
 			return err
 		}

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"fletch/fault"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
-	"fletch/storage/object/retry"
 )
 
 // contents is what lies below the name of an output.
@@ -140,7 +140,7 @@ func (o *output) vacant(ctx context.Context) (m manifest.Manifest, version strin
 		},
 		func() (err error) { m, version, err = o.readManifest(ctx); return err })
 	if isObject {
-		return m, "", retry.Permanentf("output %s is an object, not a directory: remove it or choose another output",
+		return m, "", fault.Permanentf("output %s is an object, not a directory: remove it or choose another output",
 			o.name)
 	}
 	if err != nil {
@@ -163,13 +163,13 @@ func (o *output) check(c contents, named map[string]bool) error {
 		case o.loc.Mode == plan.Create:
 			return manifest.Exists(o.name.String())
 		case !inColumns(path.Dir(name)), o.loc.Mode == plan.Replace && !manifest.IsReplaceable(path.Base(name)):
-			return retry.Permanentf(verb, o.name, verbs[o.loc.Mode], o.name.with(o.key(name)).String()+" is not part of an output: move it away or choose another output")
+			return fault.Permanentf(verb, o.name, verbs[o.loc.Mode], o.name.with(o.key(name)).String()+" is not part of an output: move it away or choose another output")
 		case o.name.isPath() && !complete && !named[name] && manifest.IsAttemptPart(path.Base(name)):
-			return retry.Permanentf(verb, o.name, verbs[o.loc.Mode], manifest.Lost(name))
+			return fault.Permanentf(verb, o.name, verbs[o.loc.Mode], manifest.Lost(name))
 		}
 	}
 	if there && !complete && o.loc.Mode == plan.Replace {
-		return retry.Permanentf(verb, o.name, verbs[o.loc.Mode], "it has no file "+manifestName+", so it is not the output of a job: remove it or choose another output")
+		return fault.Permanentf(verb, o.name, verbs[o.loc.Mode], "it has no file "+manifestName+", so it is not the output of a job: remove it or choose another output")
 	}
 	return nil
 }

@@ -14,7 +14,6 @@ import (
 	"fletch/internal/files/fileref"
 	"fletch/storage"
 	"fletch/storage/internal/glob"
-	"fletch/storage/object/retry"
 )
 
 // List implements storage.Provider.
@@ -308,19 +307,19 @@ func (l *listing) choose() ([]Object, error) {
 	l.below, l.matches = slices.DeleteFunc(l.below, l.markers.has), slices.DeleteFunc(l.matches, l.markers.has)
 	switch {
 	case l.exact != nil && (len(l.below) > 0 || l.dropped) && l.exact.Size > 0:
-		return nil, retry.Permanentf("input %v is an object, and there are others below %[1]v/: name %[1]v/ to read those, or move them", n)
+		return nil, fault.Permanentf("input %v is an object, and there are others below %[1]v/: name %[1]v/ to read those, or move them", n)
 	case len(l.below) > 0 || l.dropped:
 		return l.below, nil
 	case l.exact != nil:
 		return []Object{*l.exact}, nil
 	case glob.Is(n.key) && l.glob == nil:
-		return nil, retry.Permanentf("input %v is not a valid glob: check its brackets and braces", n)
+		return nil, fault.Permanentf("input %v is not a valid glob: check its brackets and braces", n)
 	case listed+len(l.left)+len(l.suspects) > 0 || l.markers[n.key] || l.drop != nil:
 		return l.matches, nil
 	case glob.Is(n.key):
-		return nil, retry.Permanentf("no object matches the input %v (* stays within a directory, ** does not)", n)
+		return nil, fault.Permanentf("no object matches the input %v (* stays within a directory, ** does not)", n)
 	}
-	return nil, retry.Permanentf("input %v does not exist: no object has this name, and none is below it", n)
+	return nil, fault.Permanentf("input %v does not exist: no object has this name, and none is below it", n)
 }
 
 func byKey(a, b Object) int { return cmp.Compare(a.Key, b.Key) }

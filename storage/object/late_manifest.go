@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"fletch/fault"
 	"fletch/internal/files/manifest"
 	"fletch/storage"
-	"fletch/storage/object/retry"
 )
 
 // The first manifest of a job may land after the job's process has ended, and only another manifest can prevent that.
@@ -49,7 +49,7 @@ func checkNoLateManifest(m manifest.Manifest, there survey) error {
 	if there.holder.Previous != "" || !slices.ContainsFunc(there.tombstones, isLate) {
 		return nil
 	}
-	return retry.Permanentf("%w: the commit of the failed job %s has reached the store late, so this job has "+
+	return fault.Permanentf("%w: the commit of the failed job %s has reached the store late, so this job has "+
 		"published nothing: run it again only if it writes other records", storage.ErrConflict, m.Job)
 }
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"fletch/fault"
 	"fletch/internal/files/fileref"
-	"fletch/storage/object/retry"
 )
 
 // name is the name of an object, of all objects below a prefix, or a glob: scheme://bucket/key?option=value. The key is written as it is, not
@@ -26,16 +26,16 @@ func parse(text string, options []string) (name, error) {
 		if err == nil && only(values, options) {
 			rest, n.options = rest[:i], values.Encode()
 		} else if wrong := misspelt(values, options); wrong != "" {
-			return name{}, retry.Permanentf("%s://%s has no option %s: its options are %s", scheme, rest[:i], wrong, strings.Join(options, ", "))
+			return name{}, fault.Permanentf("%s://%s has no option %s: its options are %s", scheme, rest[:i], wrong, strings.Join(options, ", "))
 		}
 	}
 	n.bucket, n.key, _ = strings.Cut(rest, "/")
 	if strings.Contains(n.bucket, "@") {
-		return name{}, retry.Permanentf("a name that begins with %s:// may not contain credentials, because it is stored with the job and shown to others: "+
+		return name{}, fault.Permanentf("a name that begins with %s:// may not contain credentials, because it is stored with the job and shown to others: "+
 			"put them where the store's own tools find them, such as variables of the environment", scheme)
 	}
 	if n.bucket == "" || strings.ContainsAny(n.bucket, `*?[]{}\ `) {
-		return name{}, retry.Permanentf("%s: name a bucket, as in %s://bucket/dir", text, scheme)
+		return name{}, fault.Permanentf("%s: name a bucket, as in %s://bucket/dir", text, scheme)
 	}
 	return n, nil
 }

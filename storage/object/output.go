@@ -11,10 +11,10 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"fletch/fault"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 	"fletch/storage"
-	"fletch/storage/object/retry"
 )
 
 // output is an output in a store. docs/format/output-store.md has its layout and the order of requests. Each of them may find its work already done: by an
@@ -50,7 +50,7 @@ func (s *store) Output(jobID string, loc plan.Location) (storage.StoreOutput, er
 	}
 	n.key = strings.TrimRight(n.key, "/")
 	if n.key == "" {
-		return nil, retry.Permanentf("output %s: name a directory in the bucket, as in %s://%s/counts", loc.Path, n.scheme, n.bucket)
+		return nil, fault.Permanentf("output %s: name a directory in the bucket, as in %s://%s/counts", loc.Path, n.scheme, n.bucket)
 	}
 	client, err := s.client(context.Background(), n)
 	if err != nil {
@@ -108,10 +108,10 @@ func (o *output) create(name, part string, partition int, listed bool) (*storage
 	f := o.newFile(o.key(part))
 	f.name, f.part, f.listed = name, part, listed
 	if !manifest.Wrote(o.jobID, f.part) || !fs.ValidPath(f.part) {
-		return nil, retry.Permanentf("output %s: job %s can't write a part with the name %s", o.name, o.jobID, f.part)
+		return nil, fault.Permanentf("output %s: job %s can't write a part with the name %s", o.name, o.jobID, f.part)
 	}
 	if len(f.key) > maxKey {
-		return nil, retry.Permanentf("output %s: the name %s would be longer than the %d bytes that stores allow: choose a shorter output, or fewer columns",
+		return nil, fault.Permanentf("output %s: the name %s would be longer than the %d bytes that stores allow: choose a shorter output, or fewer columns",
 			o.name, o.name.with(f.key), maxKey)
 	}
 	return o.writerOf(f, partition)

@@ -13,10 +13,10 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sync/semaphore"
 
+	"fletch/fault"
 	"fletch/internal/diag/failpoint"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
-	"fletch/storage/object/retry"
 )
 
 // expandLists replaces each list among the parts by its files.
@@ -88,7 +88,7 @@ func (o *output) completePart(ctx context.Context, record Object, p plan.Part) (
 		return "", fmt.Errorf("part %s is missing in %s: %w", p.Name, o.name.with(o.staged("")), ErrNotFound)
 	}
 	if record.Size > maxRecord {
-		return "", retry.Permanentf("%s has %d bytes, more than Fletch writes there", o.name.with(record.Key), record.Size)
+		return "", fault.Permanentf("%s has %d bytes, more than Fletch writes there", o.name.with(record.Key), record.Size)
 	}
 	text, err := o.text(ctx, record)
 	if err != nil {
@@ -96,10 +96,10 @@ func (o *output) completePart(ctx context.Context, record Object, p plan.Part) (
 	}
 	var c committed
 	if err := json.Unmarshal(text, &c); err != nil || !manifest.Wrote(o.jobID, c.Part) || !fs.ValidPath(c.Part) {
-		return "", retry.Permanentf("%s is not the record of a part", o.name.with(record.Key))
+		return "", fault.Permanentf("%s is not the record of a part", o.name.with(record.Key))
 	}
 	if c.Bytes != p.Bytes {
-		return "", retry.Permanentf("part %s has %d bytes, but %d were committed", p.Name, c.Bytes, p.Bytes)
+		return "", fault.Permanentf("part %s has %d bytes, but %d were committed", p.Name, c.Bytes, p.Bytes)
 	}
 	if c.Upload == "" {
 		if err := o.checkSum(p.Name, p, crc32.Checksum(c.Content, castagnoli)); err != nil {

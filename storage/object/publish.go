@@ -9,12 +9,12 @@ import (
 	"maps"
 	"slices"
 
+	"fletch/fault"
 	"fletch/internal/diag/failpoint"
 	"fletch/internal/files/ledger"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 	"fletch/storage"
-	"fletch/storage/object/retry"
 )
 
 // Any number of processes may publish and abort a job at once. Each may stall or die at any request, also until later jobs have ended.
@@ -39,7 +39,7 @@ const Parallel = 256
 // Publish implements storage.Output.
 func (o *output) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 	if len(parts) == 0 && o.loc.Consumes == "" && o.loc.Update == nil {
-		return retry.Permanentf("publish output %s: it has no parts: an empty result has one empty part", o.name)
+		return fault.Permanentf("publish output %s: it has no parts: an empty result has one empty part", o.name)
 	}
 	ctx := context.Background()
 	unguarded, _ := o.IgnoresConditions(ctx) //nolint:errcheck // the commit meets the same problem, and knows what it means
@@ -82,7 +82,7 @@ func (o *output) explain(ctx context.Context, err error) error {
 		return err
 	}
 	if m.HasRun(o.loc.Update) {
-		err = retry.Permanentf("publish output %s: %w", o.name, storage.ErrDuplicate)
+		err = fault.Permanentf("publish output %s: %w", o.name, storage.ErrDuplicate)
 	}
 	if lost {
 		return fmt.Errorf("%w: %w", storage.ErrNotStaged, err)
@@ -259,11 +259,11 @@ func (o *output) held(ctx context.Context) (reserved, string, error) {
 func (o *output) checkHolder(holder reserved) error {
 	switch {
 	case holder.Job == "":
-		return retry.Permanentf("%w, or something has removed %s", errEnded, o.name.with(o.key(reservedName)))
+		return fault.Permanentf("%w, or something has removed %s", errEnded, o.name.with(o.key(reservedName)))
 	case holder.Job != o.jobID:
-		return retry.Permanentf("%w, and job %s writes there now", errEnded, holder.Job)
+		return fault.Permanentf("%w, and job %s writes there now", errEnded, holder.Job)
 	case holder.Aborted:
-		return retry.Permanentf("%w: it was aborted", errEnded)
+		return fault.Permanentf("%w: it was aborted", errEnded)
 	}
 	return nil
 }

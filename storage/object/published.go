@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"fletch/engine/plan/where"
+	"fletch/fault"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
-	"fletch/storage/object/retry"
 )
 
 // suspects are the directories in a listing that may contain unpublished files: there is a reservation, or its name was not in the same page as the
@@ -96,7 +96,7 @@ func (l *listing) dropUnpublished(ctx context.Context, objects []Object, before 
 		}
 		var r manifest.Reservation
 		if err := json.Unmarshal(text, &r); err != nil {
-			return nil, false, retry.Permanentf("input %v: the reservation %v %w (%w)",
+			return nil, false, fault.Permanentf("input %v: the reservation %v %w (%w)",
 				l.name, l.name.with(dir+reservedName), errDamaged, err)
 		}
 		counts, err := l.published(ctx, dir, r)
@@ -126,7 +126,7 @@ func (l *listing) published(ctx context.Context, dir string, r manifest.Reservat
 	}
 	if text == nil && r.Mode != plan.Append {
 		if strings.HasPrefix(l.fixedDirectory(), dir) {
-			return visibleFiles{}, retry.Permanentf("input %v is the output of job %s, which has not published it yet: wait until the job has ended", l.name, r.Job)
+			return visibleFiles{}, fault.Permanentf("input %v is the output of job %s, which has not published it yet: wait until the job has ended", l.name, r.Job)
 		}
 		l.leaveOut(dir)
 		return visibleFiles{}, nil

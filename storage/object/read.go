@@ -7,9 +7,9 @@ import (
 	"hash/crc32"
 	"io"
 
+	"fletch/fault"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
-	"fletch/storage/object/retry"
 )
 
 // maxReads is how often bytes are asked for until all of them arrive.
@@ -32,7 +32,7 @@ func (o *output) read(ctx context.Context, key string) (text []byte, version str
 			return nil, "", err
 		}
 		if is.Size > manifest.MaxBytes {
-			return nil, "", retry.Permanentf("%s has %d bytes, more than Fletch writes there", o.name.with(key), is.Size)
+			return nil, "", fault.Permanentf("%s has %d bytes, more than Fletch writes there", o.name.with(key), is.Size)
 		}
 		if text, err = o.text(ctx, is); err == nil {
 			o.seen.Store(key, content{is.Version, text})
@@ -86,7 +86,7 @@ func (o *output) copy(ctx context.Context, w io.Writer, key string, length int64
 		return 0, err
 	}
 	if is.Size < length {
-		return 0, retry.Permanentf("%s has %d bytes, but %d were committed", o.name.with(key), is.Size, length)
+		return 0, fault.Permanentf("%s has %d bytes, but %d were committed", o.name.with(key), is.Size, length)
 	}
 	for offset := int64(0); offset < length; offset += firstChunk {
 		text, err := o.bytes(ctx, is, offset, min(firstChunk, length-offset))
@@ -104,7 +104,7 @@ func (o *output) copy(ctx context.Context, w io.Writer, key string, length int64
 // checkSum compares the checksum of what an attempt has staged with what it has committed.
 func (o *output) checkSum(name string, p plan.Part, sum uint32) error {
 	if sum != p.CRC32C {
-		return retry.Permanentf("%s has the checksum %08x, but was committed with %08x", o.name.with(o.staged(name)), sum, p.CRC32C)
+		return fault.Permanentf("%s has the checksum %08x, but was committed with %08x", o.name.with(o.staged(name)), sum, p.CRC32C)
 	}
 	return nil
 }

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"slices"
 
+	"fletch/fault"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 	"fletch/storage"
-	"fletch/storage/object/retry"
 )
 
 // wasDisturbed reports whether the survey after a commit, which may be nil, shows that a late request may have removed
@@ -32,11 +32,11 @@ func (o *output) readBack(ctx context.Context) error {
 	case err != nil:
 		return fmt.Errorf("output %s %w: %w", o.name, storage.ErrMaybePublished, err)
 	case !o.isPublished(m):
-		return retry.Permanentf("publish output %s: the commit is lost, because the store ignores conditions "+
+		return fault.Permanentf("publish output %s: the commit is lost, because the store ignores conditions "+
 			"and another job has overwritten %s: run the job again, alone (%w)",
 			o.name, manifestName, storage.ErrNotStaged)
 	case o.lacksParts(m, there), o.loc.Mode != plan.Append && len(orphanedParts(there, m, false, true)) > 0:
-		return retry.Permanentf("output %s %w, but its parts are not those that %s names, because the store ignores "+
+		return fault.Permanentf("output %s %w, but its parts are not those that %s names, because the store ignores "+
 			"conditions and jobs have overlapped: remove the output, and write it again with one job at a time",
 			o.name, storage.ErrPublished, manifestName)
 	}

@@ -15,7 +15,6 @@ import (
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 	"fletch/storage"
-	"fletch/storage/object/retry"
 )
 
 // reserved is the content of reservedName, with what only the job itself needs.
@@ -112,7 +111,7 @@ func (o *output) checkKeyPreserved(ctx context.Context) error {
 		return nil
 	}
 	if err == nil {
-		err = retry.Permanentf("this store changes names that have //, /./ or /../ in them: write the name without")
+		err = fault.Permanentf("this store changes names that have //, /./ or /../ in them: write the name without")
 	}
 	return errors.Join(err, o.client.Delete(ctx, o.key(reservedName)))
 }
@@ -151,7 +150,7 @@ func (o *output) holder(ctx context.Context) (r reserved, version string, err er
 		return r, "", nil
 	}
 	if err == nil && (json.Unmarshal(text, &r) != nil || r.Job == "") {
-		err = retry.Permanentf("the reservation %s %w", o.name.with(o.key(reservedName)), errDamaged)
+		err = fault.Permanentf("the reservation %s %w", o.name.with(o.key(reservedName)), errDamaged)
 	}
 	return r, version, err
 }

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"fletch/fault"
 	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/object"
@@ -221,7 +222,7 @@ func (s *slowParts) Put(ctx context.Context, key string, content []byte, when ob
 	switch {
 	case strings.Contains(key, "/part-00000"):
 		time.Sleep(time.Second)
-		return "", retry.Permanentf("access denied")
+		return "", fault.Permanentf("access denied")
 	case strings.Contains(key, "/part-00001"):
 		time.Sleep(2 * time.Second)
 		s.cancelled = ctx.Err() != nil

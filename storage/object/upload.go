@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 
+	"fletch/fault"
 	"fletch/storage/object/retry"
 )
 
@@ -92,7 +93,7 @@ func (f *file) Sync() error {
 		if err := o.together(f.store, held); err != nil || !o.surveyed.Load() {
 			return err
 		}
-		return retry.Permanentf("%w", errEnded)
+		return fault.Permanentf("%w", errEnded)
 	}
 	if err := f.store(); err != nil {
 		return err
@@ -138,10 +139,10 @@ func (o *output) completeOnce(ctx context.Context, key string, c committed, when
 	}
 	is, err := o.client.Stat(ctx, key)
 	if errors.Is(err, ErrNotFound) {
-		err = retry.Permanentf("%w: its upload was removed, perhaps by a rule of the bucket: run the job again", err)
+		err = fault.Permanentf("%w: its upload was removed, perhaps by a rule of the bucket: run the job again", err)
 	}
 	if err == nil && is.Size != c.Bytes {
-		err = retry.Permanentf("%s has %d bytes, but %d were committed", o.name.with(key), is.Size, c.Bytes)
+		err = fault.Permanentf("%s has %d bytes, but %d were committed", o.name.with(key), is.Size, c.Bytes)
 	}
 	return err
 }

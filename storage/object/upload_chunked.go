@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"sync"
 
+	"fletch/fault"
 	"fletch/internal/diag/failpoint"
-	"fletch/storage/object/retry"
 )
 
 // chunked is an uploader that sends its chunks while it is written.
@@ -53,7 +53,7 @@ func (f *chunked) Write(p []byte) (n int, err error) {
 func (f *chunked) nextChunk() (err error) {
 	size := cmp.Or(f.output.client.Limits().ChunkBytes, chunkBytes(f.sent))
 	if len(f.tags) == MaxChunks {
-		return retry.Permanentf("%s would have more than the %d chunks of %d MiB that the store allows: write smaller files with the option FileSize, or "+
+		return fault.Permanentf("%s would have more than the %d chunks of %d MiB that the store allows: write smaller files with the option FileSize, or "+
 			"larger chunks, as with s3://bucket/dir?piece_mib=128", f.output.name.with(f.key), MaxChunks, size>>20)
 	}
 	if f.filled, err = chunkMemory.take(size); err != nil {

@@ -17,8 +17,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
+	"fletch/fault"
 	"fletch/storage/object"
-	"fletch/storage/object/retry"
 )
 
 // client is an object.Client for a bucket. Its versions are ETags without their quotes, as stores don't agree where these belong.
@@ -78,7 +78,7 @@ func (c *client) listPage(ctx context.Context, request *s3.ListObjectsV2Input) (
 	}
 	page.Next = aws.ToString(found.NextContinuationToken)
 	if aws.ToBool(found.IsTruncated) && page.Next == "" { // some old stores know only the first version of this request
-		return page, nil, c.fail(prefix, retry.Permanentf("the store lists only some of its objects, and does not say how to go on: "+
+		return page, nil, c.fail(prefix, fault.Permanentf("the store lists only some of its objects, and does not say how to go on: "+
 			"it has to know ListObjectsV2"))
 	}
 	for _, o := range found.Contents {

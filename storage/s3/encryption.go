@@ -6,7 +6,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
-	"fletch/storage/object/retry"
+	"fletch/fault"
 )
 
 // encryption is the server-side encryption of new objects. The zero value leaves it to the bucket.
@@ -28,11 +28,11 @@ func encryptionOf(options url.Values) (encryption, error) {
 	algorithm, known := algorithms[kind]
 	switch {
 	case !known:
-		return encryption{}, retry.Permanentf("the option encryption is %.20q: give s3, kms or dsse-kms", kind)
+		return encryption{}, fault.Permanentf("the option encryption is %.20q: give s3, kms or dsse-kms", kind)
 	case key == "":
 		return encryption{algorithm: algorithm}, nil
 	case kind == "s3":
-		return encryption{}, retry.Permanentf("encryption=s3 uses the store's own key: leave out kms_key, or give encryption=kms")
+		return encryption{}, fault.Permanentf("encryption=s3 uses the store's own key: leave out kms_key, or give encryption=kms")
 	}
 	return encryption{cmp.Or(algorithm, types.ServerSideEncryptionAwsKms), &key}, nil
 }

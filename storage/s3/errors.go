@@ -14,7 +14,6 @@ import (
 
 	"fletch/fault"
 	"fletch/storage/object"
-	"fletch/storage/object/retry"
 )
 
 // The error codes for expired and for invalid credentials.
@@ -101,7 +100,7 @@ func (c *client) explain(ctx context.Context, action, key string, err error) err
 
 // notAStore is the error for an endpoint that answers a listing with something else, as the console beside a store does.
 func (c *client) notAStore(prefix, answer string) error {
-	return c.fail(prefix, retry.Permanentf("%s answers with %s instead of a list of objects: check that the endpoint is "+
+	return c.fail(prefix, fault.Permanentf("%s answers with %s instead of a list of objects: check that the endpoint is "+
 		"that of its S3 API, with the right port and without a path", c.store(), answer))
 }
 

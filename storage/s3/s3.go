@@ -34,9 +34,9 @@ import (
 	"github.com/aws/smithy-go/logging"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
+	"fletch/fault"
 	"fletch/internal/auth/catalogcreds"
 	"fletch/storage/object"
-	"fletch/storage/object/retry"
 	"fletch/storage/object/transport"
 )
 
@@ -63,7 +63,7 @@ func open(ctx context.Context, bucket string, options url.Values) (*client, erro
 		return nil, err
 	}
 	if anonymous && pays {
-		return nil, retry.Permanentf("requester_pays=true needs credentials, whose account pays: leave out anonymous=true")
+		return nil, fault.Permanentf("requester_pays=true needs credentials, whose account pays: leave out anonymous=true")
 	}
 	settings, err := loadSettings(ctx, options.Get("profile"))
 	if err != nil {
@@ -101,7 +101,7 @@ func open(ctx context.Context, bucket string, options url.Values) (*client, erro
 		u, err := url.Parse(endpoint)
 		if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil {
 			shown := endpoint[strings.LastIndexByte(endpoint, '@')+1:] // what is before it may be a password
-			return nil, retry.Permanentf("the endpoint %q, from an option, AWS_ENDPOINT_URL or the profile, is not the URL of a "+
+			return nil, fault.Permanentf("the endpoint %q, from an option, AWS_ENDPOINT_URL or the profile, is not the URL of a "+
 				"store: give one like https://store.example.com:9000, without credentials", shown)
 		}
 		c.endpoint, c.thirdParty = endpoint, !knownHost.MatchString(u.Hostname())
@@ -126,7 +126,7 @@ func loadSettings(ctx context.Context, profile string) (aws.Config, error) {
 func flag(options url.Values, name string, unset bool) (bool, error) {
 	is, err := strconv.ParseBool(cmp.Or(options.Get(name), strconv.FormatBool(unset)))
 	if err != nil {
-		return false, retry.Permanentf("the option %s is %q: give true or false", name, options.Get(name))
+		return false, fault.Permanentf("the option %s is %q: give true or false", name, options.Get(name))
 	}
 	return is, nil
 }
@@ -144,7 +144,7 @@ func chunkBytes(option, endpoint string) (int, error) {
 	}
 	mib, err := strconv.Atoi(option)
 	if err != nil || mib < object.MinChunk>>20 || mib > 4096 {
-		return 0, retry.Permanentf("the option piece_mib is %q: give a number from 5 to 4096", option)
+		return 0, fault.Permanentf("the option piece_mib is %q: give a number from 5 to 4096", option)
 	}
 	return mib << 20, nil
 }

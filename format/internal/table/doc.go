@@ -10,14 +10,13 @@ package table
 
 import (
 	"errors"
-	"fmt"
 
 	"fletch/fault"
 )
 
 // Errorf returns an error that another try would not fix, such as one about damaged metadata or an unknown feature.
 func Errorf(format string, args ...any) error {
-	return fault.WithClass(fault.Permanent, fmt.Errorf(format, args...))
+	return fault.Permanentf(format, args...)
 }
 
 // Ignore returns nil in place of a harmless error.

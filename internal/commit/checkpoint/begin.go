@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"fletch/fault"
 	"fletch/internal/plan"
 	"fletch/storage"
 )
@@ -39,7 +40,7 @@ func release(ctx context.Context, g *plan.Graph, n *plan.Node, id string) error 
 	}
 	published, err := storage.PublishedBy(ctx, n.Sink.Path, id)
 	if published {
-		return permanentf("the previous run has just appended to %s: wait for its end, and resume the job only if it has failed", n.Sink.Path)
+		return fault.Permanentf("the previous run has just appended to %s: wait for its end, and resume the job only if it has failed", n.Sink.Path)
 	}
 	return err
 }
@@ -110,7 +111,7 @@ func (d Dir) checkAsListed(ctx context.Context, r *record) error {
 	}
 	isNew := func(mark string) bool { return !slices.Contains(r.Marks, mark) && !strings.Contains(mark, "."+own+"-") }
 	if latest != previous && latest != own || slices.ContainsFunc(marks, isNew) {
-		return permanentf("job %s or another run is still using %s: wait for its end, and resume the job only if it has failed", previous, d.folder)
+		return fault.Permanentf("job %s or another run is still using %s: wait for its end, and resume the job only if it has failed", previous, d.folder)
 	}
 	return nil
 }
@@ -128,5 +129,5 @@ func (d Dir) checkFirstRun(ctx context.Context, r *record) error {
 	case found.owner() == *r.Replaces || found.owner() == r.owner() && found.Succeeded == "":
 		return nil
 	}
-	return permanentf("another run has used %s since this job was submitted: %w", d.folder, errOtherRun)
+	return fault.Permanentf("another run has used %s since this job was submitted: %w", d.folder, errOtherRun)
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"fletch/fault"
 	"fletch/internal/plan"
 	"fletch/storage"
 )
@@ -50,7 +51,7 @@ func Cleanup(ctx context.Context, g *plan.Graph, job string, succeeded bool) err
 		if err := d.readRecord(ctx, &found); err != nil || found.owner().Run == job {
 			return err
 		}
-		return permanentf("another run has taken over %s: %w", d.folder, errOtherRun)
+		return fault.Permanentf("another run has taken over %s: %w", d.folder, errOtherRun)
 	}
 	if keep {
 		r.Succeeded = job

@@ -64,9 +64,9 @@ func (d Dir) checkNotResumed(ctx context.Context, job string) error {
 	latest, missing, err := d.latestRun(ctx)
 	switch {
 	case missing: // another worker may see it
-		return fault.OfMachine(permanentf("another run has finished the job and removed %s, or the directory %w", d.folder, storage.ErrNotVisible))
+		return fault.OfMachine(fault.Permanentf("another run has finished the job and removed %s, or the directory %w", d.folder, storage.ErrNotVisible))
 	case err == nil && latest != job:
-		return permanentf("another run has taken over %s, and may commit the same records: only one job at a time may use it", d.folder)
+		return fault.Permanentf("another run has taken over %s, and may commit the same records: only one job at a time may use it", d.folder)
 	}
 	return err
 }
@@ -82,6 +82,6 @@ func (d Dir) committed(ctx context.Context, n *plan.Node, id string) (bool, erro
 	if err != nil || len(names) == 0 || slices.Contains(names, committedPrefix+id) {
 		return len(names) > 0, err
 	}
-	return false, permanentf("an earlier run may have committed to %s: check whether all outputs have its records; "+
+	return false, fault.Permanentf("an earlier run may have committed to %s: check whether all outputs have its records; "+
 		"if not, delete those that it has added, and start over in another directory (--checkpoints)", n.Connector.Name)
 }

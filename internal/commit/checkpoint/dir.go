@@ -126,7 +126,7 @@ func readValue[T any](d Dir, file storage.File, name string, value *T) (start in
 	case crc32.Checksum(text, castagnoli) != sum:
 		return 0, d.damaged(name, errors.New("its checksum does not match"))
 	case version > format && name == recordName: // in another file, the number is more likely damaged
-		return 0, permanentf("%s has format %d, which a later Fletch has written: use that version, "+
+		return 0, fault.Permanentf("%s has format %d, which a later Fletch has written: use that version, "+
 			"or start over in another directory (--checkpoints)", d.folder, version)
 	case version != format && (version != zonedFormat || !IsPiece(name)):
 		return 0, d.damaged(name, fmt.Errorf("it has format %d", version))

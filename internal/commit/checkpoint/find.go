@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"fletch/fault"
 	"fletch/internal/plan"
 	"fletch/storage"
 )
@@ -56,12 +57,12 @@ func Load(ctx context.Context, job string, g *plan.Graph, terms Terms) (*Search,
 		return s, checkNotMoved(ctx, g)
 	case errors.Is(err, storage.ErrGone):
 	case errors.Is(err, plan.ErrDamaged) && g.Checkpoints.Resume:
-		return nil, permanentf("%v: the job can't tell which outputs it has published; run it without --resume", err)
+		return nil, fault.Permanentf("%v: the job can't tell which outputs it has published; run it without --resume", err)
 	case errors.Is(err, plan.ErrDamaged):
 	case err != nil:
 		return nil, err
 	case found.Job != g.Job:
-		return nil, permanentf("%s has the checkpoints of job %s: give this job that name to resume it, "+
+		return nil, fault.Permanentf("%s has the checkpoints of job %s: give this job that name to resume it, "+
 			"or choose another directory (--checkpoints)", d.folder, found.Job)
 	case terms.Fixed && found.Submitted != terms.Resumes:
 		if s.discarded = found.Runs; len(found.Checkpoints) > 0 {
@@ -75,7 +76,7 @@ func Load(ctx context.Context, job string, g *plan.Graph, terms Terms) (*Search,
 			s.note("the checkpoints of an earlier run are discarded, because this one is without --resume")
 		}
 	case slices.ContainsFunc(found.Runs, func(r run) bool { return r.ID == job }): // it would release its own outputs
-		return nil, permanentf("job ID %s belongs to a run that this one resumes: choose another ID", job)
+		return nil, fault.Permanentf("job ID %s belongs to a run that this one resumes: choose another ID", job)
 	case found.Args != g.Args: // nothing can be reused, so the job keeps its own time
 		s.was = found
 	case found.Submitted != g.Submitted && !terms.Fixed:
@@ -114,7 +115,7 @@ func checkNotMoved(ctx context.Context, g *plan.Graph) error {
 		var r record
 		// The job need not be allowed to read there.
 		if folder, err := storage.FolderAt(ctx, dir); err == nil && (Dir{folder}).readRecord(ctx, &r) == nil && r.Job == g.Job {
-			return permanentf("an earlier run has its checkpoints beside another output: add --checkpoints %s, "+
+			return fault.Permanentf("an earlier run has its checkpoints beside another output: add --checkpoints %s, "+
 				"or leave out --resume to start over", folder)
 		}
 	}

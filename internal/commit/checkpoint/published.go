@@ -39,7 +39,7 @@ func (s *Search) published(ctx context.Context, in *inputs, n *plan.Node, runs [
 			case why == "":
 				return true, nil
 			case n.Connector != nil || n.Sink.Mode != plan.Replace:
-				return false, permanentf("job %s has published %s, but %s since: undo that change to resume the job, "+
+				return false, fault.Permanentf("job %s has published %s, but %s since: undo that change to resume the job, "+
 					"or remove the records that it has added and run it without --resume", r.ID, n.Sink.Path, why)
 			}
 		}
@@ -55,7 +55,7 @@ func (s *Search) checkNotRepeated(ctx context.Context, in *inputs, n *plan.Node)
 	published, err := s.published(ctx, in, n, s.discarded)
 	switch {
 	case published:
-		return permanentf("an unfinished run has already added these records to %s: finish it with --resume, "+
+		return fault.Permanentf("an unfinished run has already added these records to %s: finish it with --resume, "+
 			"or choose a new directory (--checkpoints) to add them again", n.Sink.Path)
 	case fault.ClassOf(err) == fault.Permanent: // the job has changed, or the commit is in doubt: that only prevents resuming
 		return nil

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"regexp"
 	"slices"
 	"sync"
@@ -108,14 +107,10 @@ func (d Dir) latestRun(ctx context.Context) (id string, missing bool, err error)
 	return r.latest(), false, nil
 }
 
-func permanentf(format string, args ...any) error {
-	return fault.WithClass(fault.Permanent, fmt.Errorf(format, args...))
-}
-
 // recordOf returns the record that the list step has made for a job.
 func recordOf(g *plan.Graph) (r record, err error) {
 	if err := json.Unmarshal([]byte(g.Earlier.Record), &r); err != nil || len(r.Runs) == 0 {
-		return r, permanentf("the record for the checkpoint directory can't be read: %w", errors.Join(err, plan.ErrDamaged))
+		return r, fault.Permanentf("the record for the checkpoint directory can't be read: %w", errors.Join(err, plan.ErrDamaged))
 	}
 	return r, nil
 }

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"fletch/fault"
 	"fletch/internal/commit/repair"
 	"fletch/internal/commit/runs"
 	"fletch/internal/files/ledger"
@@ -166,10 +165,6 @@ func (d *decider) ledgerOf(n *plan.Node) *ledger.View {
 
 func (d *decider) warn(format string, args ...any) {
 	d.Warnings = append(d.Warnings, fmt.Sprintf(format, args...))
-}
-
-func stop(format string, args ...any) error {
-	return fault.WithClass(fault.Permanent, fmt.Errorf(format, args...))
 }
 
 // Age says for people how old the data of a run is that was submitted at a time.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"fletch/fault"
 	"fletch/internal/files/ledger"
 	"fletch/internal/files/newfiles"
 	"fletch/internal/plan"
@@ -103,7 +104,7 @@ func (d *decider) recomputeChanged(source *plan.Node, l *Listing) error {
 		files = newfiles.Names(names) + ": these files"
 	}
 	if !d.spec.Recompute {
-		return stop("%v: %s have changed or are gone since %v published some of its outputs: restore them; or run "+
+		return fault.Permanentf("%v: %s have changed or are gone since %v published some of its outputs: restore them; or run "+
 			"the job once with --recompute, which computes %s from the files that are there, so that the outputs disagree",
 			source, files, d.Run, computed)
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"fletch/fault"
 	"fletch/internal/commit/runs"
 	"fletch/internal/files/ledger"
 	"fletch/internal/files/newfiles"
@@ -31,10 +32,10 @@ func (d *decider) findGaps() error {
 		case d.isFilled(n, gap):
 			d.Fills = append(d.Fills, gap.Key())
 		case isRetry && d.needsRebuild(n, gap):
-			return stop("run %s was abandoned, and later runs have skipped its input, so %s lacks its rows: %s",
+			return fault.Permanentf("run %s was abandoned, and later runs have skipped its input, so %s lacks its rows: %s",
 				gap.ID(), n.Sink.Path, newfiles.RebuildAdvice)
 		case isRetry && (isPartial || d.hasSkipped(n, gap)) && (d.graph.OnlyNew() || !n.Appends() && !n.WritesFiles()):
-			return stop("run %s was abandoned, and %s lacks its rows: add --%s to write them",
+			return fault.Permanentf("run %s was abandoned, and %s lacks its rows: add --%s to write them",
 				gap.ID(), n.Sink.Path, cmp.Or(gap.Repair, plan.Redo))
 		default:
 			d.Gaps[n.ID] = append(d.Gaps[n.ID], gap)

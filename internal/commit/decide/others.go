@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"fletch/fault"
 	"fletch/internal/commit/repair"
 	"fletch/internal/commit/runs"
 	"fletch/internal/plan"
@@ -46,11 +47,11 @@ func (d *decider) pass(other *runs.Run) error {
 	case d.graph.OnlyNew() || d.spec.ID != "" && (other.Name != "" || !sameCommand):
 		return errUnfinished
 	case sameCommand && other.Name != "":
-		return stop("%v has not finished its commit: repeat its command, with --id", other)
+		return fault.Permanentf("%v has not finished its commit: repeat its command, with --id", other)
 	case sameCommand:
 		return d.startAgain(other)
 	case other.Name == "" && d.spec.Resume:
-		return stop("the run of %s has not finished its commit, but the job's arguments have changed since: "+
+		return fault.Permanentf("the run of %s has not finished its commit, but the job's arguments have changed since: "+
 			"undo that change to resume it", d.age(other))
 	case other.Has(runs.Refused, runs.Lost): // it would hold up runs that don't depend on it
 		return nil
@@ -69,7 +70,7 @@ func (d *decider) startAgain(other *runs.Run) error {
 			added = n.Appends() && (o.State == runs.Published || o.State == runs.Committing)
 		}
 		if added {
-			return stop("the run of %s has not finished, but has already added its records to %s, or may have: "+
+			return fault.Permanentf("the run of %s has not finished, but has already added its records to %s, or may have: "+
 				"finish it with --resume, and no --id; give future runs a name (--id), "+
 				"so that repeating the command is enough",
 				d.age(other), n.Sink.Path)
@@ -111,11 +112,11 @@ func (d *decider) checkDestinations() error {
 			}
 			for _, n := range d.graph.Sinks() {
 				if o.HasDestination(n) {
-					return stop(changed, r, "the number of outputs named", n.Sink.Path, abandonAdvice(r))
+					return fault.Permanentf(changed, r, "the number of outputs named", n.Sink.Path, abandonAdvice(r))
 				} else if r.Args == d.graph.Args && o.HasPath(n) { // another name would not help
-					return stop(changed, r, "the address of", n.Sink.Path, movedAdvice(r))
+					return fault.Permanentf(changed, r, "the address of", n.Sink.Path, movedAdvice(r))
 				} else if mayBeOwn && o.HasPath(n) {
-					return stop(changed+"; if this is another destination, give this run another name (--id)",
+					return fault.Permanentf(changed+"; if this is another destination, give this run another name (--id)",
 						r, "the address of", n.Sink.Path, movedAdvice(r))
 				}
 			}
@@ -130,7 +131,7 @@ func (d *decider) withWayOut(err error) error {
 	switch {
 	case !d.spec.Finishes || !d.Admitted || d.own == nil || errors.As(err, new(*plan.ResumeError)):
 	case d.spec.Redo || d.spec.Rebuild:
-		return stop("%v has lost what it had staged for %s, and is in the way of this repair: %s, and redo it afterwards",
+		return fault.Permanentf("%v has lost what it had staged for %s, and is in the way of this repair: %s, and redo it afterwards",
 			d.own, Paths(d.having(Compute)), abandonAdvice(d.own))
 	case d.facts.Listing != nil:
 		return fmt.Errorf("%w. If %v can't be finished, %s", err, d.own, abandonAdvice(d.own))

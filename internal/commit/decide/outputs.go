@@ -3,6 +3,7 @@ package decide
 import (
 	"slices"
 
+	"fletch/fault"
 	"fletch/internal/commit/runs"
 	"fletch/internal/files/newfiles"
 	"fletch/internal/plan"
@@ -161,11 +162,11 @@ func (d *decider) checkLedgers() error {
 		}
 		switch computed := d.Actions[n.ID] == Compute; {
 		case v.Ahead && incremental && computed && !d.graph.Adopt:
-			return stop("a restore of %s has removed rows whose inputs it has not recorded: undo the restore; or "+
+			return fault.Permanentf("a restore of %s has removed rows whose inputs it has not recorded: undo the restore; or "+
 				"%s; or run the job once with --adopt, after which these rows stay missing",
 				path, newfiles.RebuildAdvice)
 		case v.Lost && v.Number == 0 && !incremental && n.Appends() && computed && !d.spec.Reread:
-			return stop("%s has lost the names of its runs: if it does not have the rows of %v yet, run the job once "+
+			return fault.Permanentf("%s has lost the names of its runs: if it does not have the rows of %v yet, run the job once "+
 				"with --reread", path, d.Run)
 		case v.Ahead && incremental:
 			d.warn("--adopt skips the rows that a restore of %s has removed", path)

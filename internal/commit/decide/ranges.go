@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"fletch/fault"
 	"fletch/internal/files/ledger"
 	"fletch/internal/files/manifest"
 	"fletch/internal/files/newfiles"
@@ -30,7 +31,7 @@ func (d *decider) chooseRanges() error {
 	d.AdoptsLostRows = d.graph.Adopt
 	for i, s := range d.facts.Sources {
 		if k := slices.IndexFunc(d.facts.Sources, func(o Source) bool { return o.Name == s.Name }); k < i {
-			return stop("%v and %v both read what is new in %s, and would share a position: read it once, and use the "+
+			return fault.Permanentf("%v and %v both read what is new in %s, and would share a position: read it once, and use the "+
 				"dataset twice", d.facts.Sources[k].Node, s.Node, s.Name)
 		}
 		r, err := d.agree(s)
@@ -76,7 +77,7 @@ func (d *decider) agree(s Source) (Range, error) {
 				advice += "; or run it once with --adopt, which continues at the position of the first output that " +
 					"has one, so that the others lose or repeat the rows in between"
 			}
-			return r, stop("%v: %s has read %s up to %.100q, but %s up to %.100q: %s",
+			return r, fault.Permanentf("%v: %s has read %s up to %.100q, but %s up to %.100q: %s",
 				s.Node, first.Sink.Path, s.Name, r.From, n.Sink.Path, at, advice)
 		}
 		if first == nil || r.From == "" {
@@ -112,7 +113,7 @@ func (d *decider) positionIn(n *plan.Node, s Source) (key, at string, err error)
 	case d.graph.Adopt:
 		return key, upTo, nil
 	}
-	return "", "", stop("%v: %s has %s, run the job once with --adopt, after which they are never read; if it has "+
+	return "", "", fault.Permanentf("%v: %s has %s, run the job once with --adopt, after which they are never read; if it has "+
 		"none of them, run it once with --reread; otherwise %s", s.Node, n.Sink.Path, why, newfiles.RebuildAdvice)
 }
 
@@ -136,10 +137,10 @@ func (d *decider) keyIn(v *ledger.View, s Source) (string, error) {
 	case separate || d.spec.Reread:
 		return d.ownKey(s.Name), nil
 	case several:
-		return "", stop("%v: %s has the positions of several other jobs for %s: if this is one of them, give it its "+
+		return "", fault.Permanentf("%v: %s has the positions of several other jobs for %s: if this is one of them, give it its "+
 			"former name; if it makes other rows, run it once with --reread", s.Node, v.Name, s.Name)
 	}
-	return "", stop("%v: %s has the position of job %s for %s: if this is that job under another name, run it once "+
+	return "", fault.Permanentf("%v: %s has the position of job %s for %s: if this is that job under another name, run it once "+
 		"with --adopt, after which the rows up to there are never read; if it makes other rows, run it once with "+
 		"--reread, and both keep their own positions", s.Node, v.Name, owner, s.Name)
 }
@@ -174,7 +175,7 @@ func (d *decider) formerNames(n *plan.Node) (keys []string) {
 func (d *decider) rename(n *plan.Node, s Source, former []string) (string, error) {
 	v, job := d.ledgerOf(n), d.graph.Job
 	if !d.graph.Adopt {
-		return "", stop("%v: %s has a position for %s, which the job no longer reads, and none for %s: if the source "+
+		return "", fault.Permanentf("%v: %s has a position for %s, which the job no longer reads, and none for %s: if the source "+
 			"was renamed or has moved, run the job once with --adopt, after which its rows up to that position are "+
 			"never read; if it is another source, run it once with --reread", s.Node, n.Sink.Path, former[0], s.Name)
 	}
@@ -185,7 +186,7 @@ func (d *decider) rename(n *plan.Node, s Source, former []string) (string, error
 	was := append(same, former...)[0]
 	isAlsoNew := func(name string) bool { return name != s.Name && v.Positions[name]+v.Positions[d.ownKey(name)] == "" }
 	if len(same) != 1 && slices.ContainsFunc(d.facts.Declared, isAlsoNew) {
-		return "", stop("%v: it is unclear which source has been %s: rename or add one source at a time", s.Node, was)
+		return "", fault.Permanentf("%v: it is unclear which source has been %s: rename or add one source at a time", s.Node, was)
 	}
 	shared := slices.ContainsFunc(v.Roots, func(r plan.Root) bool {
 		return r.Path == plan.ConnectorRoot+was && r.Job != job

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"fletch/fault"
 	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 )
@@ -24,7 +25,7 @@ func (d *decider) unpinRefresh() error {
 			continue
 		}
 		if d.Partial && !d.spec.Recompute {
-			return stop("%v would erase any rows that job %s has added to %s since its first try: run the job once with "+
+			return fault.Permanentf("%v would erase any rows that job %s has added to %s since its first try: run the job once with "+
 				"--recompute, which reads the present input, so that the outputs may disagree",
 				d.Run, kept[0].Job, n.Sink.Path)
 		}

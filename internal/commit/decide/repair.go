@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"fletch/fault"
 	"fletch/internal/commit/repair"
 	"fletch/internal/commit/runs"
 	"fletch/internal/files/ledger"
@@ -72,7 +73,7 @@ func (d *decider) supersedeTries() error {
 		case o.State == runs.Begun, n == nil && !o.Pending():
 			continue
 		case n == nil:
-			return stop("%v has staged records for an output that this job lacks: first repeat its command, or %s",
+			return fault.Permanentf("%v has staged records for an output that this job lacks: first repeat its command, or %s",
 				d.own, abandonAdvice(d.own))
 		case d.hasCommit(n, o) || d.Actions[n.ID] == Skip:
 			d.Found = append(d.Found, o.ID)
@@ -111,7 +112,7 @@ func (d *decider) finishRepair() error {
 	for _, n := range d.graph.CommitOrder() {
 		o := d.own.Output(runs.Key(d.graph, n))
 		if o.Pending() && (d.mustGiveUp(n, o) || o.State == runs.Refused && !d.hasCommit(n, o)) {
-			return stop("the %s of %v has not written %s: repeat it (--id %s --%[1]s), or %[5]s",
+			return fault.Permanentf("the %s of %v has not written %s: repeat it (--id %s --%[1]s), or %[5]s",
 				d.own.Repair, d.own, n.Sink.Path, d.own.ID(), abandonAdvice(d.own))
 		}
 	}

@@ -82,7 +82,7 @@ func (d *decider) find(matches func(*runs.Run) bool) *runs.Run {
 }
 
 func (d *decider) otherArguments() error {
-	return stop("run %s had other arguments: repeat the command as it was; if this one has other rows to write, give "+
+	return fault.Permanentf("run %s had other arguments: repeat the command as it was; if this one has other rows to write, give "+
 		"this run another name (--id)", d.spec.ID)
 }
 
@@ -95,7 +95,7 @@ func (d *decider) checkName() error {
 	case len(computed) == 0 || d.Partial || d.spec.Finishes:
 		return nil
 	case d.own != nil && d.own.Repair == plan.Rebuild:
-		return stop("%v is a rebuild that has failed: add --rebuild to repeat it, or %s", d.own, abandonAdvice(d.own))
+		return fault.Permanentf("%v is a rebuild that has failed: add --rebuild to repeat it, or %s", d.own, abandonAdvice(d.own))
 	case len(skipped) == 0 && !slices.ContainsFunc(computed, isUnused):
 		return d.otherArguments()
 	case len(skipped) > 0 && !slices.ContainsFunc(computed, lacksRows): // the user has followed the advice below
@@ -104,7 +104,7 @@ func (d *decider) checkName() error {
 		}
 		return nil
 	case len(skipped) > 0 && d.graph.OnlyNew():
-		return stop("%v has published %s but not %s, and has no record %s: if an earlier try had another "+
+		return fault.Permanentf("%v has published %s but not %s, and has no record %s: if an earlier try had another "+
 			"--checkpoints, name that; otherwise repeat this run with only these outputs: %[3]s",
 			d.Run, Paths(skipped), Paths(computed), d.facts.Record)
 	}
@@ -134,7 +134,7 @@ func (d *decider) checkRepeated(hasRun func(*plan.Node) bool) error {
 	if len(lacking) == 0 {
 		return d.otherArguments()
 	}
-	return stop("run %s had other arguments, and %s already has its rows: repeat this run with only these outputs: %s",
+	return fault.Permanentf("run %s had other arguments, and %s already has its rows: repeat this run with only these outputs: %s",
 		d.spec.ID, computed[i].Sink.Path, Paths(lacking))
 }
 
@@ -168,7 +168,7 @@ func (d *decider) continueRun() error {
 		}
 		otherArgs := own.Args != g.Args && (advice == "" || !d.spec.Recompute)
 		if otherArgs || slices.ContainsFunc(g.Nodes, func(n plan.Node) bool { return n.ReadsStdin() }) {
-			return stop("%v, of %s, has lost what it had staged, and only its own command has the arguments and the "+
+			return fault.Permanentf("%v, of %s, has lost what it had staged, and only its own command has the arguments and the "+
 				"input to compute that again: repeat it first%s; or %s", own, d.age(own), advice, abandonAdvice(own))
 		}
 	}

@@ -30,7 +30,6 @@ import (
 	"fletch/internal/sys/vfs"
 	"fletch/storage"
 	"fletch/storage/object"
-	"fletch/storage/object/retry"
 )
 
 func init() {
@@ -113,7 +112,7 @@ func explain(err error) error {
 	case fault.ClassOf(err) == fault.Permanent:
 		return err
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
-		return fault.OfMachine(retry.Permanentf("grant this user the permission, or choose another output: %w", err))
+		return fault.OfMachine(fault.Permanentf("grant this user the permission, or choose another output: %w", err))
 	case isFull(err):
 		return fault.WithClass(fault.Permanent, fmt.Errorf("the disk or quota is full: free some space: %w", err))
 	}

@@ -11,7 +11,6 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/sys/vfs"
-	"fletch/storage/object/retry"
 )
 
 var errUnfit = errors.New("sink.CommitByManifest can't work on this file system")
@@ -21,9 +20,9 @@ func unfit(lack string, cause error) error {
 	err := fmt.Errorf("%w, because it %s: choose another one, or the URL of the bucket if one is mounted",
 		errUnfit, lack)
 	if cause != nil {
-		return retry.Permanentf("%w: %w", err, cause)
+		return fault.Permanentf("%w: %w", err, cause)
 	}
-	return retry.Permanentf("%w", err)
+	return fault.Permanentf("%w", err)
 }
 
 // Probe implements object.FileClient.
@@ -39,7 +38,7 @@ func (c *Client) checkMount() error {
 		return nil
 	}
 	if option := cachingOption(vfs.MountOf(filepath.Dir(c.root))); option != "" { // the root may not exist yet
-		return fault.OfMachine(retry.Permanentf("%w, because %s hides the changes of other machines, so that "+
+		return fault.OfMachine(fault.Permanentf("%w, because %s hides the changes of other machines, so that "+
 			"commits could be lost: mount it in another way, or choose another output", errUnfit, option))
 	}
 	c.mountFits.Store(true)

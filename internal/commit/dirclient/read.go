@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"fletch/fault"
 	"fletch/internal/sys/vfs"
 	"fletch/storage/object"
-	"fletch/storage/object/retry"
 )
 
 // hashedBytes is how much of each end of a file its version covers.
@@ -45,7 +45,7 @@ func describe(f vfs.File) (size int64, version string, _ error) {
 }
 
 func notRegular(path string) error {
-	return retry.Permanentf("%s is not part of an output: move it away or choose another output", path)
+	return fault.Permanentf("%s is not part of an output: move it away or choose another output", path)
 }
 
 // open opens the file that has a key now.

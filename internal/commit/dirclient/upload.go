@@ -10,11 +10,11 @@ import (
 	"regexp"
 	"strings"
 
+	"fletch/fault"
 	"fletch/internal/files/manifest"
 	"fletch/internal/sys/audience"
 	"fletch/internal/sys/vfs"
 	"fletch/storage/object"
-	"fletch/storage/object/retry"
 )
 
 // uploadForm matches the name of an upload's file, which no glob for parts matches: the key's last element and the ID.
@@ -34,7 +34,7 @@ func newID() string { return rand.Text()[:26] }
 func (c *Client) uploadPath(key, id string) (string, error) {
 	name := "." + filepath.Base(key) + "." + id
 	if _, is, _ := parseUpload(name); is != id || id == "" {
-		return "", retry.Permanentf("%q is not the ID of an upload", id)
+		return "", fault.Permanentf("%q is not the ID of an upload", id)
 	}
 	return filepath.Join(c.uploads, filepath.Dir(key), name), nil
 }

@@ -3,6 +3,7 @@ package repair
 import (
 	"slices"
 
+	"fletch/fault"
 	"fletch/internal/files/ledger"
 	"fletch/internal/files/newfiles"
 	"fletch/internal/plan"
@@ -34,7 +35,7 @@ func (c *chooser) chooseLoaded() error {
 	}
 	follows := func(o *Output) bool { return len(o.View.FileRoots(c.Command.Job)) > 0 }
 	if len(rewritten) > 0 && slices.ContainsFunc(c.Outputs, follows) {
-		return stop("later runs have read the rest of the input of run %s, and this job would read all of it: redo the "+
+		return fault.Permanentf("later runs have read the rest of the input of run %s, and this job would read all of it: redo the "+
 			"run with the job that reads only new files", c.Command.Name)
 	}
 	if err := c.checkOwnInput(); err != nil {
@@ -89,7 +90,7 @@ func (c *chooser) checkOwnInput() error {
 			continue
 		}
 		if c.hasOtherArguments() && !c.Graph.Adopt {
-			return stop("these are the arguments of run %s, whose rows the redo may double: give the job those of run "+
+			return fault.Permanentf("these are the arguments of run %s, whose rows the redo may double: give the job those of run "+
 				"%s; or add --adopt, if the arguments select no rows", others[0].ID(), c.Command.Name)
 		}
 		for _, r := range c.ownReadings(o) {
@@ -110,7 +111,7 @@ func (c *chooser) checkVersion(r *ledger.Reading) error {
 	case r.Version == "":
 		c.warn("the redo reads %s as it is now, which must still have the input of run %s", r.Name, c.Command.Name)
 	case changed && !c.Graph.Adopt && !slices.ContainsFunc(c.otherReadings(r.Name), isSame):
-		return stop("the input of a later night may have taken the place of %s, so nothing has changed: once it has "+
+		return fault.Permanentf("the input of a later night may have taken the place of %s, so nothing has changed: once it has "+
 			"the input of run %s, add --adopt", r.Name, c.Command.Name)
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"fletch/fault"
 	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 )
@@ -36,7 +37,7 @@ func (c *chooser) locate(r *ledger.Reading) (string, error) {
 	case len(names) == 0:
 		return "", nil
 	case changed && len(names) > 1:
-		return "", stop("%s and %s are versions of one input, so nothing has changed: move the outdated one out of the "+
+		return "", fault.Permanentf("%s and %s are versions of one input, so nothing has changed: move the outdated one out of the "+
 			"job's input", names[0], names[1])
 	case changed:
 		c.changed = append(c.changed, names[0])

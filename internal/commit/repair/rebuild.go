@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"fletch/fault"
 	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 	"fletch/internal/text/units"
@@ -65,7 +66,7 @@ func isRebuild(e *ledger.Entry) bool { return e.Repair == plan.Rebuild }
 func (t *Target) checkNewName(o *Output) error {
 	named := filter(o.History.Entries, t.isOfRun)
 	if (len(named) > 0 || t.hasLabel(o)) && !slices.ContainsFunc(named, isRebuild) {
-		return stop("%v already has a run %s: give the rebuild a new name (--id), or replace only that run with --redo",
+		return fault.Permanentf("%v already has a run %s: give the rebuild a new name (--id), or replace only that run with --redo",
 			o, t.Command.Name)
 	}
 	return nil

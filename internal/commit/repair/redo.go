@@ -3,6 +3,7 @@ package repair
 import (
 	"slices"
 
+	"fletch/fault"
 	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 	"fletch/internal/text/units"
@@ -57,7 +58,7 @@ func (t *Target) findIn(o *Output) error {
 	o.Redone = filter(named, t.mayBeMeant)
 	several := slices.ContainsFunc(o.Redone, func(e *ledger.Entry) bool { return e.Args != o.Redone[0].Args })
 	if several || len(o.Redone) == 0 && len(named) > 0 {
-		return stop("it is unclear which run %s of %v is meant: give the job the arguments that this run had",
+		return fault.Permanentf("it is unclear which run %s of %v is meant: give the job the arguments that this run had",
 			t.Command.Name, o)
 	}
 	return nil
@@ -86,9 +87,9 @@ func (t *Target) findUndone() error {
 		}
 	}
 	if t.Recorded {
-		return stop("no output has the rows of run %s, so there is nothing to redo: leave out --redo", t.Command.Name)
+		return fault.Permanentf("no output has the rows of run %s, so there is nothing to redo: leave out --redo", t.Command.Name)
 	}
-	return stop("the outputs have no run %s of job %s: fletch runs list shows their runs", t.Command.Name, t.Command.Job)
+	return fault.Permanentf("the outputs have no run %s of job %s: fletch runs list shows their runs", t.Command.Name, t.Command.Job)
 }
 
 // hasLabel reports whether an output knows the run's name, with any arguments.
@@ -203,7 +204,7 @@ func (t *Target) checkLacking(o *Output) error {
 	// The redo replaces even a directory that the job only creates, so a mistaken path must not cost its rows.
 	wasOutput := func(e *ledger.Entry) bool { return slices.Contains(e.Outputs, o.Key) }
 	if o.Replaces() && (o.View.Job != "" || o.isUntracked()) && !slices.ContainsFunc(t.origins, wasOutput) {
-		return stop("%v exists, and was no output of run %s: correct the job's arguments, or remove it",
+		return fault.Permanentf("%v exists, and was no output of run %s: correct the job's arguments, or remove it",
 			o, t.Command.Name)
 	}
 	if (o.View.Foreign || o.isUntracked()) && o.Appends() {

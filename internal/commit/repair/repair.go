@@ -115,7 +115,7 @@ func (t *Target) Loses(why, remedy string) error {
 		t.warn("--adopt gives up rows, which only a rebuild can bring back: %s", why)
 		return nil
 	}
-	return stop("the %s would lose rows, so nothing has changed: %s: %s; or add --adopt, which gives up those rows",
+	return fault.Permanentf("the %s would lose rows, so nothing has changed: %s: %s; or add --adopt, which gives up those rows",
 		t.Graph.Repair(), why, remedy)
 }
 
@@ -127,13 +127,13 @@ func Refusal(g *plan.Graph, why error) error {
 	advice := "repeat all runs with new outputs"
 	switch {
 	case g.Repair() == plan.Rebuild:
-		return refusal{stop("the outputs can't be rebuilt, so nothing has changed: %w. Otherwise, %s", why, NewOutputs)}
+		return refusal{fault.Permanentf("the outputs can't be rebuilt, so nothing has changed: %w. Otherwise, %s", why, NewOutputs)}
 	case g.OnlyNew():
 		advice = newfiles.RebuildAdvice
 	case !slices.ContainsFunc(g.Sinks(), (*plan.Node).Appends):
 		advice = "run the job under a new name"
 	}
-	return refusal{stop("run %s can't be redone exactly, so nothing has changed: %w. To compute all rows again, %s",
+	return refusal{fault.Permanentf("run %s can't be redone exactly, so nothing has changed: %w. To compute all rows again, %s",
 		g.Run.ID, why, advice)}
 }
 
@@ -152,8 +152,4 @@ func (t *Target) warn(format string, args ...any) {
 	if text := fmt.Sprintf(format, args...); !slices.Contains(t.Warnings, text) {
 		t.Warnings = append(t.Warnings, text)
 	}
-}
-
-func stop(format string, args ...any) error {
-	return fault.WithClass(fault.Permanent, fmt.Errorf(format, args...))
 }

@@ -10,6 +10,7 @@ import (
 	"sort"
 	"strings"
 
+	"fletch/fault"
 	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
 	"fletch/storage"
@@ -43,7 +44,7 @@ func (f Files) Encode(inputs []byte) (string, error) {
 // DecodeFiles is the opposite of Encode. The text may be empty.
 func DecodeFiles(text string) (f Files, inputs []byte, _ error) {
 	if err := json.Unmarshal([]byte(cmp.Or(text, "null")), &f); err != nil {
-		return nil, nil, permanentf("the list of the run's files can't be read: %w", err)
+		return nil, nil, fault.Permanentf("the list of the run's files can't be read: %w", err)
 	}
 	inputs = f[inputsKey].Inputs
 	delete(f, inputsKey)

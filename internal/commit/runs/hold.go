@@ -7,6 +7,7 @@ import (
 	"errors"
 	"slices"
 
+	"fletch/fault"
 	"fletch/internal/commit/dirstore"
 	"fletch/internal/coord/lease"
 )
@@ -161,7 +162,7 @@ func (r Record) hold(ctx context.Context, change func(*content, *Run)) error {
 	return r.update(ctx, func(c *content) error {
 		mine := c.held(r.Job)
 		if mine == nil {
-			return permanentf("%w, because this one has not renewed its lease in %s: repeat the command to see the run's result", ErrNotHeld, r.Store)
+			return fault.Permanentf("%w, because this one has not renewed its lease in %s: repeat the command to see the run's result", ErrNotHeld, r.Store)
 		}
 		change(c, mine)
 		return nil

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/engine/exec"
+	"fletch/fault"
 	"fletch/internal/coord/lease"
 	"fletch/internal/plan"
 	"fletch/storage"
@@ -98,7 +99,7 @@ func (s Snapshot) CheckUnused() error {
 		return slices.ContainsFunc(s.Graph.Sinks(), func(n *plan.Node) bool { return o.ID == storage.OutputID(s.Job, n.ID) })
 	}
 	if s.held(s.Job) != nil || s.find(func(r *Run) bool { return slices.ContainsFunc(r.Outputs, isOwn) }) != nil {
-		return permanentf("job ID %s belongs to an earlier try that has not finished: choose another ID", s.Job)
+		return fault.Permanentf("job ID %s belongs to an earlier try that has not finished: choose another ID", s.Job)
 	}
 	return nil
 }

@@ -6,6 +6,8 @@ import (
 	"crypto/rand"
 	"errors"
 	"slices"
+
+	"fletch/fault"
 )
 
 // CheckDistinct returns an error if two stores are the same destination. The first commit there would record the run, and the second would then
@@ -28,7 +30,7 @@ func probe(ctx context.Context, key string, stores []Store) (err error) {
 	for i, store := range stores {
 		old, err := store.Load(ctx, key)
 		if same := slices.IndexFunc(written, func(value []byte) bool { return bytes.Equal(value, old) }); same >= 0 {
-			return permanentf("the outputs %s and %s are the same destination, which can record a run or a position only once: "+
+			return fault.Permanentf("the outputs %s and %s are the same destination, which can record a run or a position only once: "+
 				"combine their records with engine.Union and write them together, or write each in a job of its own", stores[same], store)
 		}
 		if err != nil || i == len(stores)-1 {

@@ -107,10 +107,10 @@ func (r Record) load(ctx context.Context) (c content, text []byte, err error) {
 		return c, nil, fmt.Errorf("read the record of the job's runs: %w", err)
 	}
 	if c, err = parse(text); c.Format > repairFormat {
-		return c, nil, permanentf("the record %v %w: build the job with a later release of Fletch: %w",
+		return c, nil, fault.Permanentf("the record %v %w: build the job with a later release of Fletch: %w",
 			r, ErrDamaged, err)
 	} else if err != nil {
-		return c, nil, permanentf("the record %s in %s %w, so the job can't tell what its unfinished runs have "+
+		return c, nil, fault.Permanentf("the record %s in %s %w, so the job can't tell what its unfinished runs have "+
 			"published: give them up with fletch runs abandon, without --id: %w",
 			r.key(), r.Store, ErrDamaged, err)
 	}
@@ -133,7 +133,7 @@ func (r Record) update(ctx context.Context, change func(*content) error) error {
 		case err != nil || bytes.Equal(old, next):
 			return err
 		case len(next) > maxBytes:
-			return permanentf("the record of the job's runs would have more than %d MiB: read fewer files in one run (--max-new-files), or write fewer parts", maxBytes>>20)
+			return fault.Permanentf("the record of the job's runs would have more than %d MiB: read fewer files in one run (--max-new-files), or write fewer parts", maxBytes>>20)
 		}
 		if err := r.Store.Swap(ctx, r.key(), old, next); err != nil {
 			return fmt.Errorf("write the record of the job's runs: %w", err)
@@ -175,10 +175,6 @@ func (c *content) find(matches func(*Run) bool) *Run {
 func (r Record) Unfinished(ctx context.Context) (bool, error) {
 	c, _, err := r.load(ctx)
 	return c.find(func(run *Run) bool { return run.PendingIn(Sinks(r.Graph)) }) != nil, err
-}
-
-func permanentf(format string, args ...any) error {
-	return fault.WithClass(fault.Permanent, fmt.Errorf(format, args...))
 }
 
 // Store holds values by key: a dirstore.Folder, or the destination of a connector. An empty value is none.

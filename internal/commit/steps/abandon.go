@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"fletch/fault"
 	"fletch/internal/auth/mask"
 	"fletch/internal/commit/checkpoint"
 	"fletch/internal/commit/runs"
@@ -34,7 +35,7 @@ const (
 // outputTimeout is how long an output may take to answer, before it counts as unreachable.
 const outputTimeout = 2 * time.Minute
 
-var errDeclined = permanentf("nothing has changed, because the question was not answered with yes")
+var errDeclined = fault.Permanentf("nothing has changed, because the question was not answered with yes")
 
 // Abandon gives up the unfinished run that the job names. Without a name, it removes what unknown runs have left.
 // confirm is asked before anything is removed that can't be computed again. If it is nil or returns false, nothing
@@ -108,7 +109,7 @@ func (a *abandoner) repeat(ctx context.Context, gaps []runs.Gap) error {
 		}
 	}
 	if a.target == nil {
-		return permanentf("job %s has no unfinished run %s with these outputs: fletch runs list shows its runs",
+		return fault.Permanentf("job %s has no unfinished run %s with these outputs: fletch runs list shows its runs",
 			a.Graph.Job, a.result.RunID)
 	}
 	a.note("the run was already abandoned")

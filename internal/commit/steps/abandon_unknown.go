@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"fletch/fault"
 	"fletch/internal/commit/dirstore"
 	"fletch/internal/commit/runs"
 	"fletch/report"
@@ -32,7 +33,7 @@ func (j *Job) abandonUnknown(ctx context.Context, confirm func(string) bool) (re
 			names = append(names, r.ID())
 		}
 		if len(names) > 0 {
-			return result, permanentf("name the run to abandon (--id), one of: %s", strings.Join(names, ", "))
+			return result, fault.Permanentf("name the run to abandon (--id), one of: %s", strings.Join(names, ", "))
 		}
 		result.Notes = []string{"there is nothing to abandon"}
 		return result, nil

@@ -85,7 +85,7 @@ func (r *run) checkListed() error {
 			continue
 		}
 		if found := n.Source.Found; found == nil || found.Files > 0 && r.Graph.Consumes() == "" {
-			return permanentf("the commit lacks the list of the files that the job has read")
+			return fault.Permanentf("the commit lacks the list of the files that the job has read")
 		}
 	}
 	return nil

@@ -14,7 +14,7 @@ import (
 )
 
 func TestFilesAfterATryInDoubt(t *testing.T) {
-	broken, refusal := errors.New("broken"), permanentf("refused")
+	broken, refusal := errors.New("broken"), fault.Permanentf("refused")
 	unreadable := &plan.RunSpec{Progress: &plan.Progress{State: "?"}}
 	for name, test := range map[string]struct {
 		process string

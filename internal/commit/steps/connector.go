@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"fletch/engine/exec"
+	"fletch/fault"
 	"fletch/internal/plan"
 )
 
@@ -44,7 +45,7 @@ func (j *Job) plan(ctx context.Context, source int, found *plan.Found) ([]plan.S
 	switch {
 	case steps.Advance == nil:
 	case found == nil:
-		return nil, permanentf("%v: a source with a position needs version 1.9 of fletch and of all masters", &j.Graph.Nodes[source])
+		return nil, fault.Permanentf("%v: a source with a position needs version 1.9 of fletch and of all masters", &j.Graph.Nodes[source])
 	case found.From == found.To:
 		return make([]plan.Split, 1), nil
 	default:

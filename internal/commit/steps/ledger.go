@@ -3,10 +3,8 @@ package steps
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"fletch/engine/exec"
-	"fletch/fault"
 	"fletch/internal/commit/runs"
 	"fletch/internal/files/ledger"
 	"fletch/internal/files/manifest"
@@ -112,8 +110,4 @@ func (s connectorStore) openLedger(ctx context.Context) (value []byte, _ *ledger
 	}
 	l, err := ledger.OpenValue(ctx, s.String(), got.value, got.Audit, s)
 	return got.value, l, err
-}
-
-func permanentf(format string, args ...any) error {
-	return fault.WithClass(fault.Permanent, fmt.Errorf(format, args...))
 }

@@ -29,7 +29,7 @@ func (l *lister) roots() (nodes []*plan.Node) {
 func (l *lister) nameSources(context.Context) (err error) {
 	g, f := l.graph, &l.facts
 	if g.Run == nil && g.OnlyNew() && (len(g.Sinks()) > 1 || g.HasConnector(plan.Sink)) {
-		return permanentf("a job with a position and several outputs, or a connector, needs version 1.9 of fletch " +
+		return fault.Permanentf("a job with a position and several outputs, or a connector, needs version 1.9 of fletch " +
 			"and of all masters")
 	}
 	f.Sources, f.Declared = nil, nil
@@ -88,7 +88,7 @@ func (l *lister) advanceToEnd(ctx context.Context, source *plan.Node) (at string
 		}
 		at = next
 	}
-	return "", permanentf("the job can't find the end of the source: pause its writers for this run")
+	return "", fault.Permanentf("the job can't find the end of the source: pause its writers for this run")
 }
 
 // inputs lists the sources, decides what the job reads of them, and records that in the graph.

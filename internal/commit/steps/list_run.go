@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"fletch/fault"
 	"fletch/internal/commit/checkpoint"
 	"fletch/internal/commit/decide"
 	"fletch/internal/commit/dirstore"
@@ -168,14 +169,14 @@ func (l *lister) checkNotMoved(ctx context.Context, record *runs.Record) error {
 	}
 	for _, dir := range g.BesideOutputs() {
 		if folder, err := dirstore.Open(ctx, dir); err == nil && dir != g.Run.Dir && unfinished(folder) {
-			return permanentf("an earlier run has not finished its commit, and has its record beside another output: "+
+			return fault.Permanentf("an earlier run has not finished its commit, and has its record beside another output: "+
 				"add --checkpoints %s", folder)
 		}
 	}
 	own, inConnector := record.Store.(connectorStore)
 	for _, store := range l.connectorStores() {
 		if g.TakesTurns() && (!inConnector || store.(connectorStore).op.ID != own.op.ID) && unfinished(store) {
-			return permanentf("an earlier run has not finished its commit, and has its record in %s, which was its "+
+			return fault.Permanentf("an earlier run has not finished its commit, and has its record in %s, which was its "+
 				"first output: undo the change of the job's outputs until it has", store)
 		}
 	}

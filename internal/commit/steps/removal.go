@@ -19,7 +19,7 @@ import (
 // the list step, so that no work is wasted; before its decision, so that no output changes unless all can; and in the
 // commit itself.
 
-var errNoRemoval = permanentf("its connector can't remove the records of a run, because it has no function CheckRedo")
+var errNoRemoval = fault.Permanentf("its connector can't remove the records of a run, because it has no function CheckRedo")
 
 // stepsFor returns the functions with which a connector commits for a run.
 func stepsFor(op *exec.Operator, run plan.RunCommit) *exec.Connector {

@@ -41,7 +41,7 @@ func (j *Job) open(ctx context.Context) (r *run, err error) {
 		return r, nil
 	}
 	if err := json.Unmarshal([]byte(j.Graph.Run.Progress.State), &r.try); err != nil {
-		return nil, permanentf("what the listing has found of the job's runs can't be read: %w", err)
+		return nil, fault.Permanentf("what the listing has found of the job's runs can't be read: %w", err)
 	}
 	r.record, err = j.openRecord(ctx)
 	return r, err
@@ -67,7 +67,7 @@ func (j *Job) openRecord(ctx context.Context) (*runs.Record, error) {
 		sinks := g.Sinks()
 		first := sinks[slices.IndexFunc(sinks, (*plan.Node).StoresState)]
 		if first.Connector == nil {
-			return nil, j.unlessOptional(permanentf("the record of the job's runs can't be beside %s: name a directory for it (--checkpoints)", first.Sink.Path))
+			return nil, j.unlessOptional(fault.Permanentf("the record of the job's runs can't be beside %s: name a directory for it (--checkpoints)", first.Sink.Path))
 		}
 		return &runs.Record{Store: connectorStore{j.Program[first.ID].In(g)}, Graph: g, Job: j.ID}, nil
 	}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"fletch/fault"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 )
@@ -90,7 +91,7 @@ func Rebase(encoded string, head []byte) string {
 
 // decode is the opposite of Encode.
 func decode(encoded string) (*Change, error) {
-	invalid := permanentf("the job's record of its new files is invalid: run the job again")
+	invalid := fault.Permanentf("the job's record of its new files is invalid: run the job again")
 	text, start, end := []byte(encoded), headBytes, len(encoded)-sumBytes
 	if end < headBytes || text[0] < format || text[0] > spacesFormat || text[1] > 1 {
 		return nil, invalid
@@ -120,7 +121,7 @@ func ChangeFor(encoded string, m manifest.Manifest) (*Change, error) {
 	case err != nil:
 		return nil, err
 	case BaseOf(m) != c.Base || c.Extends && m.Consumed == nil:
-		return nil, permanentf("%w since this one looked for new files, so this one has published nothing: "+
+		return nil, fault.Permanentf("%w since this one looked for new files, so this one has published nothing: "+
 			"run it again to read the files that are still new", manifest.ErrConflict)
 	case c.Extends:
 		return c, Check(m.Consumed)

@@ -9,6 +9,7 @@ import (
 	"math"
 	"strings"
 
+	"fletch/fault"
 	"fletch/internal/files/manifest"
 )
 
@@ -52,9 +53,9 @@ func copied(encoded string, m manifest.Manifest) (_ manifest.State, list *Change
 	text, rest, _ := strings.Cut(encoded, "\n")
 	switch err := json.Unmarshal([]byte(text), &head); {
 	case err != nil:
-		return m.State, nil, permanentf("the job's record of what it copies is invalid: run the job again: %w", err)
+		return m.State, nil, fault.Permanentf("the job's record of what it copies is invalid: run the job again: %w", err)
 	case head.Replaces != hashOf(m):
-		return m.State, nil, permanentf("%w since this one listed what it copies, so this one has published nothing: run it again", manifest.ErrConflict)
+		return m.State, nil, fault.Permanentf("%w since this one listed what it copies, so this one has published nothing: run it again", manifest.ErrConflict)
 	case rest == "":
 		return m.Inherit(head.State), nil, nil
 	}

@@ -2,7 +2,6 @@ package consumed
 
 import (
 	"errors"
-	"fmt"
 	"hash/crc32"
 	"io"
 
@@ -25,14 +24,14 @@ var ErrDamaged = errors.New("its list of consumed files is damaged or missing")
 
 // Damaged returns an error that wraps ErrDamaged.
 func Damaged(d *manifest.Consumed, why string) error {
-	return permanentf("%w: %.200q %s", ErrDamaged, d.Name, why)
+	return fault.Permanentf("%w: %.200q %s", ErrDamaged, d.Name, why)
 }
 
 // Check returns an error if a manifest describes a list that can't be read. Call it before the name or the size is used.
 func Check(d *manifest.Consumed) error {
 	switch size := d.Bytes - int64(len(header)); {
 	case d.Format > spacesFormat:
-		return permanentf("its list of consumed files has format %d, and this program knows only %d: build the job with a later release of Fletch", d.Format, spacesFormat)
+		return fault.Permanentf("its list of consumed files has format %d, and this program knows only %d: build the job with a later release of Fletch", d.Format, spacesFormat)
 	case d.Format < format || !manifest.IsConsumed(d.Name) || d.Bytes < int64(len(header)) || size%entryBytes != 0 || size/entryBytes != d.Rows:
 		return Damaged(d, "has an invalid description in "+manifest.Name)
 	}
@@ -79,8 +78,4 @@ func scan(list io.Reader, d *manifest.Consumed, f func(Entry) error) error {
 		return Damaged(d, "has another checksum than "+manifest.Name+" says")
 	}
 	return nil
-}
-
-func permanentf(text string, args ...any) error {
-	return fault.WithClass(fault.Permanent, fmt.Errorf(text, args...))
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"slices"
 
+	"fletch/fault"
 	"fletch/internal/files/consumed"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
@@ -87,7 +88,7 @@ func proposalIn(loc plan.Location) (p *Proposal, err error) {
 		p.Inputs, err = DecodeInputs([]byte(loc.Inputs))
 	}
 	if err != nil {
-		return nil, permanentf("the job's entry for the ledger is invalid: run the job again: %w", err)
+		return nil, fault.Permanentf("the job's entry for the ledger is invalid: run the job again: %w", err)
 	}
 	p.Replaces, p.Supersedes, p.Advances = loc.Update.Replaces, loc.Update.Supersedes, loc.Update.Positions
 	p.Unlisted = loc.Inputs == ""
@@ -111,7 +112,7 @@ func (l *Ledger) admit(ctx context.Context, p *Proposal, keepsPositions bool) er
 		return rival == nil
 	})
 	if rival != nil {
-		return permanentf("%w since this one began (%v), so this one has published nothing: run it again",
+		return fault.Permanentf("%w since this one began (%v), so this one has published nothing: run it again",
 			manifest.ErrConflict, rival.Run)
 	}
 	return err
@@ -280,7 +281,7 @@ func (l *Ledger) flush(ctx context.Context) ([]Page, error) {
 		return nil, err
 	}
 	if len(content) > MaxPageBytes {
-		return nil, permanentf("the run has too many files for the ledger: read fewer at once (--max-new-files)")
+		return nil, fault.Permanentf("the run has too many files for the ledger: read fewer at once (--max-new-files)")
 	}
 	if last := len(h.pages) - 1; h.OpenPage && last >= 0 && len(content) < fullPageBytes {
 		before, err := l.page(ctx, h.pages[last])

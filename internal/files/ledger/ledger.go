@@ -87,7 +87,7 @@ type job struct {
 func Open(name string, output consumed.Output, store Store) (*Ledger, error) {
 	l := &Ledger{Name: name, Output: output, store: store}
 	if err := l.head.decode(output.Manifest.State); err != nil {
-		return nil, errors.Join(permanentf("the ledger of %s %w", name, err), l.Close())
+		return nil, errors.Join(fault.Permanentf("the ledger of %s %w", name, err), l.Close())
 	}
 	if index := output.Manifest.Consumed; index != nil && index.Job != l.head.Index {
 		l.head.Opaque = true
@@ -149,8 +149,4 @@ func copyOf[V any](m map[string]V) map[string]V {
 	clone := make(map[string]V, len(m))
 	maps.Copy(clone, m)
 	return clone
-}
-
-func permanentf(text string, args ...any) error {
-	return fault.WithClass(fault.Permanent, fmt.Errorf(text, args...))
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"fletch/fault"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 )
@@ -77,7 +78,7 @@ func (c *Commit) admitRepair(ctx context.Context) (earlier []Entry, _ error) {
 		}
 	}
 	if found < len(p.Redoes) || revived || l.head.Number < p.Seen {
-		return nil, permanentf("%w since this %s began: repeat the command", manifest.ErrConflict, p.Repair)
+		return nil, fault.Permanentf("%w since this %s began: repeat the command", manifest.ErrConflict, p.Repair)
 	}
 	if c.Run.Removal = h.Removal(&p.Entry); !p.Replaces {
 		p.RemovedRows = c.Run.Removal.Rows
@@ -112,7 +113,7 @@ func (c *Commit) CheckPartitions(ctx context.Context, files []plan.Written) erro
 	for _, e := range h.Present() {
 		i := slices.IndexFunc(e.Files, func(f plan.Written) bool { return emptied[f.Replaces] })
 		if i >= 0 && !slices.Contains(c.proposal.Redoes, e.Commit) {
-			return permanentf("the run no longer writes the partition %s, in which it has overwritten the rows of %v",
+			return fault.Permanentf("the run no longer writes the partition %s, in which it has overwritten the rows of %v",
 				e.Files[i].Replaces, e.Run)
 		}
 	}

@@ -4,11 +4,9 @@ package newfiles
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 
-	"fletch/fault"
 	"fletch/internal/files/consumed"
 	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
@@ -303,8 +301,4 @@ func (l *Limit) Takes(size int64) bool {
 		l.files, l.bytes = l.files+1, l.bytes+size
 	}
 	return !l.reached
-}
-
-func permanentf(text string, args ...any) error {
-	return fault.WithClass(fault.Permanent, fmt.Errorf(text, args...))
 }

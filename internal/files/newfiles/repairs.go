@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"fletch/fault"
 	"fletch/internal/files/ledger"
 )
 
@@ -57,7 +58,7 @@ func (c *chooser) checkStale() error {
 	case c.Reread:
 		c.Warnings = append(c.Warnings, what+": --reread keeps these rows, and also reads the new parts")
 	default:
-		return permanentf("%s: %s; or run the job once with --adopt, which keeps the outdated rows", what, advice)
+		return fault.Permanentf("%s: %s; or run the job once with --adopt, which keeps the outdated rows", what, advice)
 	}
 	return nil
 }
@@ -76,7 +77,7 @@ func CheckCopies(facts Facts, chosen Result) error {
 		isKnown := slices.ContainsFunc(f.Evidence, func(e ledger.Evidence) bool { return e.Known })
 		for k := 0; k < len(c.Outputs) && !isKnown && chosen.Recorded[i].Use == ledger.Consumed; k++ {
 			if found := c.judgeTwins(f, k); found.standing == doubtful && c.byName[found.was] != nil {
-				return permanentf("input %s %s, and the rebuild would read both: move one of them out of the job's input",
+				return fault.Permanentf("input %s %s, and the rebuild would read both: move one of them out of the job's input",
 					f.Name, found.why)
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"fletch/fault"
 	"fletch/internal/files/ledger"
 )
 
@@ -35,9 +36,9 @@ func stop(findings []finding) error {
 		kinds = append(kinds, fmt.Sprintf("input %s %s: %s", first.file, first.why, first.advice))
 	}
 	if len(kinds) == 1 {
-		return permanentf("%s", kinds[0])
+		return fault.Permanentf("%s", kinds[0])
 	}
-	return permanentf("a flag applies to all of the following, so if they need different ones, move some files away "+
+	return fault.Permanentf("a flag applies to all of the following, so if they need different ones, move some files away "+
 		"for that run: %s", strings.Join(kinds, ". Also, "))
 }
 
@@ -45,7 +46,7 @@ func stop(findings []finding) error {
 func (c *chooser) checkBlind() error {
 	for _, o := range c.Outputs {
 		if why := o.whyBlind(); why != "" && !o.Done && !c.Adopt && !c.Reread {
-			return permanentf("OnlyNewFiles can't tell which files are new for %s, because %s. If it has the rows of "+
+			return fault.Permanentf("OnlyNewFiles can't tell which files are new for %s, because %s. If it has the rows of "+
 				"all present input files, run the job once with --adopt, after which they are never read, so first "+
 				"move away any unread ones; if it has none of them, run it once with --reread; "+
 				"otherwise %s",
@@ -69,7 +70,7 @@ func (c *chooser) checkRestored() error {
 		case c.Adopt:
 			c.adopted = append(c.adopted, missing...)
 		case !c.partial && (!repairs || slices.ContainsFunc(missing, c.isListed)):
-			return permanentf("a restore of %s has removed the rows of %s, which the job does not find: put these "+
+			return fault.Permanentf("a restore of %s has removed the rows of %s, which the job does not find: put these "+
 				"files back, or repeat the runs that have read them; or run the job once with --adopt, "+
 				"which gives up their rows",
 				o.Name, names(missing, namesInErrors, 0))
@@ -118,7 +119,7 @@ func CheckLoad(facts Facts) error {
 
 // RepeatedLoad returns the error for a full load of inputs that an output already has.
 func RepeatedLoad(inputs, output string) error {
-	return permanentf("this run reads all its input, but incremental runs have already written %s to %s: let those "+
+	return fault.Permanentf("this run reads all its input, but incremental runs have already written %s to %s: let those "+
 		"read the rest; or run this one with --reread, which appends these rows a second time", inputs, output)
 }
 

@@ -214,7 +214,7 @@ func firstMissing(in *Input, root string, live snapshot, listed map[string]bool)
 
 // unprovenf returns the reason why a table's metadata is no proof.
 func unprovenf(format string, args ...any) error {
-	return fault.WithClass(fault.Permanent, fmt.Errorf(format, args...))
+	return fault.Permanentf(format, args...)
 }
 
 // isFinal reports whether an error is an answer, such as a refused permission, rather than a failure to get one.

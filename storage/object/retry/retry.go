@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"time"
 
-	"fletch/fault"
 	"fletch/internal/coord/backoff"
 	"fletch/internal/diag/outage"
 )
@@ -39,11 +38,6 @@ func Transient(err error, pause time.Duration) error { return &transientError{er
 func IsTransient(err error) bool {
 	_, ok := errors.AsType[*transientError](err)
 	return ok
-}
-
-// Permanentf returns an error that no retry would fix, of the request or of its task.
-func Permanentf(format string, args ...any) error {
-	return fault.WithClass(fault.Permanent, fmt.Errorf(format, args...))
 }
 
 // neverReachedError is an error of a request to a host that has never answered.

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/fault"
 )
 
 const (
@@ -67,9 +69,9 @@ func (s *Store) list(ctx context.Context, prefix string, wanted func(segment) bo
 			switch {
 			case err != nil:
 			case version > formatVersion:
-				err = permanentf("%s/%s was saved by a later version of Fletch: upgrade the job, or raise Version", s.folder, file.Name)
+				err = fault.Permanentf("%s/%s was saved by a later version of Fletch: upgrade the job, or raise Version", s.folder, file.Name)
 			case p.types != s.types:
-				err = permanentf("%s/%s has other types of requests or results than this job: raise Version, or delete the directory", s.folder, file.Name)
+				err = fault.Permanentf("%s/%s has other types of requests or results than this job: raise Version, or delete the directory", s.folder, file.Name)
 			}
 			if !yield(p, err) || err != nil {
 				return

@@ -49,7 +49,7 @@ type Store struct {
 func Open(ctx context.Context, cfg exec.SavedSpec) (*Store, error) {
 	for _, part := range []string{cfg.Name, cfg.Version} {
 		if part == "" || part[0] == '.' || strings.ContainsAny(part, "/\\\x00") {
-			return nil, permanentf("%q can't name a directory of saved results: choose a Name and a Version without a slash or a leading dot", part)
+			return nil, fault.Permanentf("%q can't name a directory of saved results: choose a Name and a Version without a slash or a leading dot", part)
 		}
 	}
 	cfg.SegmentBytes = min(max(cfg.SegmentBytes, minSegmentBytes), maxSegmentBytes)
@@ -132,8 +132,4 @@ func (s *Store) Close(ctx context.Context) error {
 		rest = rest[n:]
 	}
 	return nil
-}
-
-func permanentf(format string, args ...any) error {
-	return fault.WithClass(fault.Permanent, fmt.Errorf(format, args...))
 }

@@ -200,7 +200,7 @@ func TestOpenFails(t *testing.T) {
 		bucket, root := newBucket()
 		bucket.Fail = func(method, _ string) error {
 			if method == denied {
-				return permanentf("may not %s", method)
+				return fault.Permanentf("may not %s", method)
 			}
 			return nil
 		}

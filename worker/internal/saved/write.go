@@ -13,6 +13,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/ipc"
 
 	"fletch/engine/batch/gather"
+	"fletch/fault"
 	"fletch/internal/data/zone"
 )
 
@@ -86,7 +87,7 @@ func (w *writer) endBatch(lastIsLarge bool) (err error) {
 		return nil
 	}
 	if w.rows.Bytes() > maxBytes-2*maxSegmentBytes {
-		return permanentf("a request and its result have %d MiB, but at most %d MiB can be saved: store large values elsewhere, and return their names",
+		return fault.Permanentf("a request and its result have %d MiB, but at most %d MiB can be saved: store large values elsewhere, and return their names",
 			w.rows.Bytes()>>20, (maxBytes-2*maxSegmentBytes)>>20)
 	}
 	w.content.Grow(int(w.rows.Bytes()) + 8<<10) // with room for the metadata, so that it seldom has to double

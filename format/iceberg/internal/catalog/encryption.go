@@ -4,7 +4,7 @@ import (
 	"net/url"
 	"strings"
 
-	"fletch/storage/object/retry"
+	"fletch/fault"
 )
 
 // addEncryption adds the store's options for the server-side encryption that the catalog asks for. It refuses a kind
@@ -42,6 +42,6 @@ func addS3Encryption(options url.Values, kind, key string) error {
 }
 
 func unsupportedEncryption(setting string) error {
-	return retry.Permanentf("it asks for encryption with %.40q, which Fletch can't write: "+
+	return fault.Permanentf("it asks for encryption with %.40q, which Fletch can't write: "+
 		"remove that setting, and give the bucket a default key instead", setting)
 }

@@ -115,7 +115,7 @@ func (e *exchange) config(ctx context.Context) (properties, error) {
 	}
 	var answer struct{ Defaults, Overrides properties }
 	if json.Unmarshal(body, &answer) != nil || answer.Defaults == nil && answer.Overrides == nil {
-		return nil, retry.Permanentf("the answer is not a catalog's configuration: %s", checkURL)
+		return nil, fault.Permanentf("the answer is not a catalog's configuration: %s", checkURL)
 	}
 	delete(answer.Defaults, "uri") // the client's own takes precedence
 	return answer.Defaults.with(answer.Overrides), nil
@@ -135,7 +135,7 @@ func (p properties) with(overrides properties) properties {
 func (t *Table) route(config properties) (string, error) {
 	base := strings.TrimRight(cmp.Or(config["uri"], t.base), "/")
 	if origin(base) != origin(t.base) {
-		return "", retry.Permanentf("it refers to another server, %.200q, which would get your credentials: name that one if you trust it", origin(base))
+		return "", fault.Permanentf("it refers to another server, %.200q, which would get your credentials: name that one if you trust it", origin(base))
 	}
 	var levels []string
 	for _, level := range t.levels {
@@ -151,7 +151,7 @@ func (t *Table) route(config properties) (string, error) {
 func (e *exchange) call(ctx context.Context, route string, body []byte, maxBytes int64, advice string) ([]byte, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, route, bytes.NewReader(body))
 	if err != nil {
-		return nil, retry.Permanentf("its prefix or its namespace separator can't be part of a URL: %s", checkURL)
+		return nil, fault.Permanentf("its prefix or its namespace separator can't be part of a URL: %s", checkURL)
 	}
 	if body != nil {
 		r.Method = http.MethodPost
@@ -162,13 +162,13 @@ func (e *exchange) call(ctx context.Context, route string, body []byte, maxBytes
 	}
 	switch service := e.options.Get("sigv4"); {
 	case service != "" && catalogcreds.SignV4 == nil:
-		return nil, retry.Permanentf(`sigv4 needs the package for S3: add import _ "fletch/storage/s3" to the job`)
+		return nil, fault.Permanentf(`sigv4 needs the package for S3: add import _ "fletch/storage/s3" to the job`)
 	case service != "":
 		if err := catalogcreds.SignV4(r, body, service, e.options.Get("region")); err != nil {
 			return nil, err
 		}
 	case strings.ContainsFunc(e.token, func(c rune) bool { return c <= ' ' || c > '~' }):
-		return nil, retry.Permanentf("the token has spaces or special characters: set %s to the token alone, without Bearer", e.variable("TOKEN"))
+		return nil, fault.Permanentf("the token has spaces or special characters: set %s to the token alone, without Bearer", e.variable("TOKEN"))
 	case e.token != "":
 		r.Header.Set("Authorization", "Bearer "+e.token)
 	}
@@ -191,9 +191,9 @@ func (e *exchange) send(r *http.Request, maxBytes int64, advice string) ([]byte,
 	case err != nil:
 		return nil, transport.Connection(fmt.Errorf("read the answer: %w", err))
 	case len(body) > maxTableBytes:
-		return nil, retry.Permanentf("the table's metadata has more than %d MiB: expire old snapshots", maxBytes>>20)
+		return nil, fault.Permanentf("the table's metadata has more than %d MiB: expire old snapshots", maxBytes>>20)
 	case int64(len(body)) > maxBytes:
-		return nil, retry.Permanentf("the answer has more than %d MiB: %s", maxBytes>>20, advice)
+		return nil, fault.Permanentf("the answer has more than %d MiB: %s", maxBytes>>20, advice)
 	}
 	return body, nil
 }
@@ -214,7 +214,7 @@ func (e *exchange) explain(r *http.Request, answer *http.Response, advice string
 		advice = "redirects are not followed, because requests carry credentials: name the final URL"
 	case r.Method == http.MethodPost, !isUnauthorized(status):
 	case e.options.Has("sigv4"): // another machine may have other credentials
-		return fault.OfMachine(retry.Permanentf("%s: check the options sigv4 and region, and that this machine's AWS credentials may read the table", text))
+		return fault.OfMachine(fault.Permanentf("%s: check the options sigv4 and region, and that this machine's AWS credentials may read the table", text))
 	case e.token == "":
 		advice = fmt.Sprintf("set %s or %s, and pass it to a cluster with --secret-env; for AWS, add the option sigv4", e.variable("TOKEN"), e.variable("CREDENTIAL"))
 	case status == http.StatusForbidden:
@@ -224,7 +224,7 @@ func (e *exchange) explain(r *http.Request, answer *http.Response, advice string
 	default:
 		advice = "the token in " + e.variable("TOKEN") + " is wrong or has expired: get a new one"
 	}
-	return retry.Permanentf("%s: %s", text, advice)
+	return fault.Permanentf("%s: %s", text, advice)
 }
 
 // messageOf returns the message of an error of a catalog, of OAuth2 or of AWS, or "".

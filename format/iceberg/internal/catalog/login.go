@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"fletch/storage/object/retry"
+	"fletch/fault"
 )
 
 // maxLifetime is how long a token is used at most, also if its server states no lifetime.
@@ -52,7 +52,7 @@ func (e *exchange) logIn(ctx context.Context, refused string) error {
 	case credential == "":
 		return e.checkEncrypted(e.base)
 	case e.token != "":
-		return retry.Permanentf("both %s and %s are set: unset one", e.variable("TOKEN"), e.variable("CREDENTIAL"))
+		return fault.Permanentf("both %s and %s are set: unset one", e.variable("TOKEN"), e.variable("CREDENTIAL"))
 	case !ok: // some servers take a secret alone
 		id, secret = "", credential
 	}
@@ -93,7 +93,7 @@ func (t *Table) checkEncrypted(addresses ...string) error {
 		u, _ := url.Parse(address)                                                          //nolint:errcheck // origin has accepted it
 		isLoopback := u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback() // no proxy gets these
 		if u.Scheme != "https" && !isLoopback {
-			return retry.Permanentf("credentials would go unencrypted to http://%s: use https://, "+
+			return fault.Permanentf("credentials would go unencrypted to http://%s: use https://, "+
 				"or add allow_http=true to the catalog's URL if you trust the network", u.Host)
 		}
 	}
@@ -117,7 +117,7 @@ func (e *exchange) requestToken(ctx context.Context, server string, form url.Val
 		Seconds json.RawMessage `json:"expires_in"` // some servers quote it
 	}
 	if json.Unmarshal(body, &answer) != nil || answer.Token == "" {
-		return "", 0, retry.Permanentf("%s answers without a token: %s", server, advice)
+		return "", 0, fault.Permanentf("%s answers without a token: %s", server, advice)
 	}
 	lifetime, err := time.ParseDuration(strings.Trim(string(answer.Seconds), `"`) + "s")
 	if err != nil || lifetime > maxLifetime {

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
+	"fletch/fault"
 	"fletch/internal/auth/catalogcreds"
 	"fletch/internal/files/fileref"
-	"fletch/storage/object/retry"
 )
 
 // maxEndpointBytes limits what a catalog can add to each file of a plan.
@@ -44,16 +44,16 @@ func parseResult(body []byte, config properties) (*result, error) {
 		metadata struct{ Location string }
 	)
 	if json.Unmarshal(body, &r) != nil || json.Unmarshal(r.Metadata, &metadata) != nil || cmp.Or(metadata.Location, r.Location) == "" {
-		return nil, retry.Permanentf("the answer is not a table's metadata: %s", checkURL)
+		return nil, fault.Permanentf("the answer is not a table's metadata: %s", checkURL)
 	}
 	r.Config, r.root = config.with(r.Config), placeOf(cmp.Or(metadata.Location, r.Location))
 	if mode := cmp.Or(r.Config["scan-planning-mode"], "client"); !strings.EqualFold(mode, "client") {
-		return nil, retry.Permanentf("it demands server-side scan planning (scan-planning-mode is %.20q), which Fletch does not support: "+
+		return nil, fault.Permanentf("it demands server-side scan planning (scan-planning-mode is %.20q), which Fletch does not support: "+
 			"ask for direct access to the table's files", mode)
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Restrictions)) {
 		if !slices.Contains([]string{"null", "[]", "{}"}, strings.Join(strings.Fields(string(r.Restrictions[name])), "")) {
-			return nil, retry.Permanentf("it demands the read restriction %.100q, which Fletch does not support: ask for access to the whole table", name)
+			return nil, fault.Permanentf("it demands the read restriction %.100q, which Fletch does not support: ask for access to the whole table", name)
 		}
 	}
 	return &r, nil
@@ -138,7 +138,7 @@ func (t *Table) storeOptions(r *result) (url.Values, error) {
 	}
 	for _, name := range []string{"account", "region"} { // they become part of a host's name
 		if !word.MatchString(options.Get(name)) {
-			return nil, retry.Permanentf("the store's %s is not a single word: correct it in the catalog", name)
+			return nil, fault.Permanentf("the store's %s is not a single word: correct it in the catalog", name)
 		}
 	}
 	maps.DeleteFunc(options, func(_ string, values []string) bool { return values[0] == "" })
@@ -148,7 +148,7 @@ func (t *Table) storeOptions(r *result) (url.Values, error) {
 func (t *Table) addS3Options(options url.Values, r *result) error {
 	p, vends := r.settings(), options.Has(catalogcreds.Option)
 	if !vends && t.wantsVending() && (r.Signing != nil || strings.EqualFold(p["s3.remote-signing-enabled"], "true")) {
-		return retry.Permanentf("it demands remote signing, which Fletch does not support: let it vend credentials, or %s", catalogcreds.OwnAdvice)
+		return fault.Permanentf("it demands remote signing, which Fletch does not support: let it vend credentials, or %s", catalogcreds.OwnAdvice)
 	}
 	options.Set("region", cmp.Or(p["s3.region"], p["client.region"], t.options.Get("region")))
 	if byPath, err := strconv.ParseBool(p["s3.path-style-access"]); err == nil {
@@ -159,12 +159,12 @@ func (t *Table) addS3Options(options url.Values, r *result) error {
 	case endpoint == "" || t.options.Has("s3_endpoint"):
 		options.Set("endpoint", t.options.Get("s3_endpoint"))
 	case origin(endpoint) == "" || len(endpoint) > maxEndpointBytes:
-		return retry.Permanentf("its s3.endpoint is not the URL of a store: add s3_endpoint=URL to the catalog's URL")
+		return fault.Permanentf("its s3.endpoint is not the URL of a store: add s3_endpoint=URL to the catalog's URL")
 	case vends:
 		options.Set("endpoint", endpoint)
 		return t.checkEncrypted(endpoint)
 	case os.Getenv("AWS_ENDPOINT_URL_S3")+os.Getenv("AWS_ENDPOINT_URL") == "":
-		return retry.Permanentf("it names the store %s, but no credentials for it: to use your own there, add s3_endpoint=%[1]s to the catalog's URL", endpoint)
+		return fault.Permanentf("it names the store %s, but no credentials for it: to use your own there, add s3_endpoint=%[1]s to the catalog's URL", endpoint)
 	}
 	return nil
 }

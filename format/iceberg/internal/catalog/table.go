@@ -14,9 +14,9 @@ import (
 	"slices"
 	"strings"
 
+	"fletch/fault"
 	"fletch/internal/auth/catalogcreds"
 	"fletch/internal/files/fileref"
-	"fletch/storage/object/retry"
 )
 
 // Table is the name of a table in a catalog. It is safe for concurrent use.
@@ -40,11 +40,11 @@ var (
 func Parse(catalogURL, table string) (*Table, error) {
 	base, query, _ := strings.Cut(catalogURL, "?")
 	if scheme, _, _ := strings.Cut(strings.ToLower(base), "://"); scheme != "http" && scheme != "https" {
-		return nil, retry.Permanentf("only REST catalogs are supported: name the catalog as in https://example.com/catalog?warehouse=NAME")
+		return nil, fault.Permanentf("only REST catalogs are supported: name the catalog as in https://example.com/catalog?warehouse=NAME")
 	}
 	options, err := url.ParseQuery(query)
 	if err != nil || origin(base) == "" {
-		return nil, retry.Permanentf("name the catalog as in https://example.com/catalog?warehouse=NAME, without a user or a password: " +
+		return nil, fault.Permanentf("name the catalog as in https://example.com/catalog?warehouse=NAME, without a user or a password: " +
 			"put credentials into ICEBERG_TOKEN or ICEBERG_CREDENTIAL")
 	}
 	for name, values := range options {
@@ -54,7 +54,7 @@ func Parse(catalogURL, table string) (*Table, error) {
 	}
 	t := &Table{base: strings.TrimRight(base, "/"), options: options, levels: strings.Split(table, ".")}
 	if len(t.levels) < 2 || slices.Contains(t.levels, "") || strings.Contains(table, "://") {
-		return nil, retry.Permanentf("%q is not the name of a table in a catalog: give its namespace and its name, as in sales.orders", table)
+		return nil, fault.Permanentf("%q is not the name of a table in a catalog: give its namespace and its name, as in sales.orders", table)
 	}
 	catalogcreds.Register(t.key(), t.credentials)
 	return t, nil
@@ -64,7 +64,7 @@ func checkOption(name string, values []string) error {
 	var want string
 	switch value := values[0]; {
 	case !slices.Contains(knownOptions, name):
-		return retry.Permanentf("a catalog has no option %.20q: its options are %s. Put credentials into ICEBERG_TOKEN or ICEBERG_CREDENTIAL",
+		return fault.Permanentf("a catalog has no option %.20q: its options are %s. Put credentials into ICEBERG_TOKEN or ICEBERG_CREDENTIAL",
 			name, strings.Join(knownOptions, ", "))
 	case len(values) > 1 || value == "":
 		want = "one value"
@@ -77,7 +77,7 @@ func checkOption(name string, values []string) error {
 	default:
 		return nil
 	}
-	return retry.Permanentf("the catalog's option %s needs %s", name, want)
+	return fault.Permanentf("the catalog's option %s needs %s", name, want)
 }
 
 // origin returns the scheme, host and port of a URL of HTTP. It returns "" for anything else, and for a URL with parts that may be secret.
