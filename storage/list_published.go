@@ -19,7 +19,7 @@ import (
 
 // Any directory may be an output that is committed by manifest, and so have parts that are not published. If its
 // manifest is the same before and after a walk, all parts that it names were there throughout. The staging directory
-// then says which of the other files count: see docs/format/output-manifest.md.
+// then says which of the other files count: see docs/format/output-store.md#lost-files.
 
 // partsSeen counts the names that a walk has met, to tell which directories may be outputs.
 type partsSeen struct {

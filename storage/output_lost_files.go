@@ -19,7 +19,7 @@ import (
 
 // NFS and FUSE replace an open file in two steps, and the second one can fail. An output that is committed by manifest
 // then lacks its manifest or its reservation. It must not pass for a new output or a free one: see
-// docs/format/output-manifest.md.
+// docs/format/output-store.md#lost-files.
 
 var errLost = errors.New("is missing")
 

@@ -20,5 +20,5 @@
 //  4. A Reader returns what the Writer was given, in the same order, or it returns an error.
 //
 // The space of dropped runs is reused, because the kernel writes pages that it already has at a fraction of the cost of new ones. The file
-// has no index, as it ends with its attempt. Layout: docs/format/spill.md. This package is not an API.
+// has no index, as it ends with its attempt. Layout: docs/format/frame.md. This package is not an API.
 package spill

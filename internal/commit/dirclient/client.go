@@ -1,6 +1,6 @@
 // Package dirclient is an object.Client over the directory of an output, so that the protocol of stores can commit it.
 // A key is a path in the directory, and an object is an ordinary file. Importing the package makes
-// sink.CommitByManifest work. It knows files, not commits: see docs/format/output-manifest.md.
+// sink.CommitByManifest work. It knows files, not commits: see docs/format/output-store.md#on-a-file-system.
 //
 // It takes no locks, because a stalled holder would block all others, and NFS may grant one to two machines.
 // Invariants:

@@ -9,5 +9,5 @@
 // all rules of its zone, so the reader needs no time zone database. Batches for formats and for the job's own code
 // have no numbers, because their codecs write UTC.
 //
-// The encoding is in docs/format/zones.md.
+// The encoding is in docs/format/frame.md#time-zones.
 package zone

@@ -1,6 +1,6 @@
 // Package consumed keeps the list of the input files that an output has consumed, which is the index of its ledger. A List answers whether a listed file is in it, without
 // holding it in memory. A Change is what one job adds: the listing makes it, it travels with the job, and the commit applies it. The package
-// knows hashes and bytes, not where files are. The format is in docs/format/consumed.md.
+// knows hashes and bytes, not where files are. The format is in docs/format/ledger.md#the-index.
 package consumed
 
 import (
