@@ -114,11 +114,15 @@ func (in dataset) aggregateTo(keyType reflect.Type, value batch.KeyField, a aggr
 // noValue is the value of records that are all key.
 var noValue = batch.KeyField{Type: reflect.TypeFor[aggregate.None]()}
 
-// Reduce folds the values of each key to one value of the same type. The fold must be associative, which local.Config.Check tests. It gets
-// the values in their order. It may change and return either argument.
+// Reduce folds the values of each key to one value of the same type:
 //
-// Reduce is the older form, and keeps working. In new code, use [Summarize] with [agg.Key] and a column for each field, such as [agg.Sum].
-// To pick one record for each key, use [agg.MinBy] or [agg.MaxBy]. For any other fold, use [agg.Fold].
+//	byCountry := engine.KeyBy(sales, func(s sale) string { return s.Country })
+//	totals := engine.Reduce(byCountry, func(a, b sale) sale { return sale{a.Country, a.Total.Add(b.Total)} })
+//
+// Each task folds its own values before the shuffle, so the fold must be associative, which local.Config.Check tests.
+// It gets the values in their order. It may change and return either argument.
+//
+// [Summarize] has the common aggregates ready, and its [agg.Fold] gives a result of another type than the values.
 func Reduce[K, V any](in Dataset[KV[K, V]], fold func(V, V) V, opts ...Option) Dataset[KV[K, V]] {
 	return Dataset[KV[K, V]]{d: in.d.reduce(reflect.TypeFor[KV[K, V]](), aggregate.Reducing(fold), fold != nil, opts)}
 }

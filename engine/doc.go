@@ -1,6 +1,6 @@
 // Package engine provides the typed datasets and operators from which a job is built.
 //
-// Most jobs need only these 16 operators:
+// Most jobs need only these 17 operators:
 //
 //   - [Map] turns each record into another.
 //   - [Filter] keeps the records that pass a test.
@@ -13,6 +13,7 @@
 //   - [Count] counts how often each record occurs.
 //   - [Distinct] removes duplicates.
 //   - [KeyBy] gives each record a key to group by.
+//   - [Reduce] combines each key's values into one, with a function of two values.
 //   - [GroupSorted] passes each key's records to a function in order, for ranks, running totals and sessions.
 //   - [SortBy] sorts all records.
 //   - [TopN] returns the first n records in a given order.

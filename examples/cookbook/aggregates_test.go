@@ -81,6 +81,17 @@ func Example_rollup() {
 	// NULL  3
 }
 
+func Example_reduceByKey() {
+	orders, _ := tables()
+
+	items := engine.Map(orders, func(o order) engine.KV[string, []string] { return engine.Pair(o.Customer, o.Items) })
+	show(engine.Reduce(items, func(a, b []string) []string { return append(a, b...) }))
+	// Unordered output:
+	// ann  [tea cup tea cup]
+	// bob  [pot]
+	// zoe  []
+}
+
 type list struct{}
 
 func (list) Add(acc *[]string, s string)         { *acc = append(*acc, s) }

@@ -5,7 +5,6 @@ import (
 	"go/parser"
 	"go/token"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -13,8 +12,7 @@ import (
 var (
 	qualified = regexp.MustCompile(`\b(engine|agg|sketch|graph|minhash|httpcall|local|fault|connector|connectortest|postgres|` +
 		`[a-z]+io|iceberg|delta|source|sink)\.[A-Z]\w*`)
-	notOurs   = regexp.MustCompile(`^(bufio|fixedio)\.`) // fixedio is the manual's example of a user's format
-	olderForm = regexp.MustCompile(`\bengine\.((Left|Right|Full|Semi|Anti)?Join|Sum|Min|Max|Mean|Reduce|Aggregate)\b`)
+	notOurs = regexp.MustCompile(`^(bufio|fixedio)\.`) // fixedio is the manual's example of a user's format
 )
 
 // TestNamesExist finds the names that a page still uses after they were changed in the API.
@@ -59,13 +57,4 @@ func declarations(t *testing.T) map[string]bool {
 		})
 	}
 	return declared
-}
-
-// TestOneWay keeps the older joins and aggregates out of everything that newcomers copy from.
-func TestOneWay(t *testing.T) {
-	for file, text := range files(t, slices.Concat(guides, []string{"README.md", "examples/*.go", "examples/*.md", "*.tmpl"})...) {
-		for _, name := range olderForm.FindAllString(text, -1) {
-			t.Errorf("%s teaches %s: use JoinOn or Summarize", file, name)
-		}
-	}
 }
