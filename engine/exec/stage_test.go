@@ -22,7 +22,8 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
+	"fletch/internal/plan/planner/current"
 	_ "fletch/test/seed" // seeds rapid
 )
 
@@ -50,7 +51,7 @@ func newJobRunner(t *testing.T, job *engine.Job) *jobRunner {
 	}
 	b := &jobRunner{t: t, program: job.Program(), shareBytes: 1 << 40, partitions: 3, ports: map[int]*port{}}
 	b.memory = memory.NewCheckedAllocator(memory.NewGoAllocator())
-	if b.stages, err = plan.Stages(graph); err != nil {
+	if b.stages, err = new(current.Rules()).Stages(graph); err != nil {
 		t.Fatal(err)
 	}
 	for _, n := range graph.Nodes {

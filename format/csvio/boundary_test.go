@@ -9,8 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/engine/plan"
 	"fletch/format/internal/input/inputtest"
+	"fletch/internal/plan"
+	"fletch/internal/plan/planner"
+	"fletch/internal/plan/planner/current"
 	"fletch/storage/storagetest"
 )
 
@@ -60,7 +62,7 @@ func TestBytesReadWithoutQuotes(t *testing.T) {
 	const maxLine = 4 << 20
 	whole := unquoted("unquoted", 64<<20)
 	ranges := cutEvenly(whole, 8)
-	sample := plan.Sampled([]plan.Split{{Files: []plan.FileRange{whole}, Bytes: whole.Size}})[0].Files
+	sample := planner.Sampled(new(current.Rules()).Sampling, []plan.Split{{Files: []plan.FileRange{whole}, Bytes: whole.Size}})[0].Files
 	for name, c := range map[string]struct {
 		ranges []plan.FileRange
 		sample bool

@@ -22,9 +22,11 @@ import (
 	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/textio"
+	"fletch/internal/plan"
+	"fletch/internal/plan/planner"
+	"fletch/internal/plan/planner/current"
 	"fletch/shuffle"
 	"fletch/storage"
 	"fletch/worker/attempt"
@@ -48,9 +50,11 @@ func newBench(t *testing.T, job *engine.Job, partitions int) *bench {
 		t.Fatal(err)
 	}
 	b := &bench{t: t, graph: graph, temp: t.TempDir()}
-	stages, err := plan.Stages(graph)
+	rules := current.Rules()
+	rules.Scale = planner.Scale{} // the tests make their own tasks, for few partitions
+	stages, err := rules.Stages(graph)
 	if err == nil {
-		stages, err = plan.Settle(graph, stages, plan.Facts{Partitions: partitions})
+		stages, err = rules.Settle(graph, stages, plan.Facts{Partitions: partitions})
 	}
 	if err != nil {
 		t.Fatal(err)

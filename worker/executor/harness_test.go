@@ -19,7 +19,9 @@ import (
 
 	"fletch/api"
 	"fletch/engine"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
+	"fletch/internal/plan/planner"
+	"fletch/internal/plan/planner/current"
 	"fletch/storage"
 )
 
@@ -281,7 +283,9 @@ func plans(t *testing.T, declare func([]string) (*engine.Job, error), args ...st
 func planned(t *testing.T, graph *plan.Graph, args []string) *work {
 	t.Helper()
 	w := &work{graph: graph, args: args, dir: t.TempDir()}
-	stages, err := plan.Stages(w.graph)
+	rules := current.Rules()
+	rules.Scale = planner.Scale{} // the tests make their own tasks, for few partitions
+	stages, err := rules.Stages(w.graph)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -302,7 +306,7 @@ func planned(t *testing.T, graph *plan.Graph, args []string) *work {
 		half := source.Items / 2
 		w.splits = []plan.Split{{Count: half}, {First: half, Count: source.Items - half}}
 	}
-	if w.stages, err = plan.Settle(w.graph, stages, facts); err != nil {
+	if w.stages, err = rules.Settle(w.graph, stages, facts); err != nil {
 		t.Fatal(err)
 	}
 	return w

@@ -5,7 +5,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
+	"fletch/internal/plan/planner"
+	"fletch/internal/plan/planner/current"
 )
 
 // checkpointed begins a run with --resume that stores the records of a file in two checkpoints, one after the other. It returns the ID under
@@ -24,11 +26,11 @@ func checkpointed(t *testing.T, dir, job, stamp, firstVersion string) string {
 	must(t, err)
 	g.Earlier, err = s.Find(t.Context(), splits, 0)
 	must(t, err)
-	stages, err := plan.Stages(g)
+	stages, err := new(current.Rules()).Stages(g)
 	must(t, err)
-	stages, err = plan.Settle(g, stages, plan.Facts{Splits: splits})
+	stages, err = new(current.Rules()).Settle(g, stages, plan.Facts{Splits: splits})
 	must(t, err)
-	s.Finish(splits, plan.NewReuse(g, stages, nil).Volatile)
+	s.Finish(splits, planner.NewReuse(g, stages, "", nil).Volatile)
 	must(t, Begin(t.Context(), g))
 	return g.StoredOf(2).ID
 }
