@@ -61,9 +61,6 @@ func (l *leader) restore(ctx context.Context, c state.Recover) (err error) {
 		return nil
 	}
 	if err == nil {
-		err = l.version(ctx).require(latestVersion, "restores")
-	}
-	if err == nil {
 		err = l.replica.Renew(ctx, c.At)
 	}
 	if err != nil {

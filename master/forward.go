@@ -87,8 +87,6 @@ func (m *Master) forwardCall(ctx, running context.Context, send func(context.Con
 	switch reply := m.ping(ctx, leader.Address, grpc.Peer(&link)); {
 	case err != nil || reply.GetId() != leader.ID || reply.GetCluster() != m.config.Cluster:
 		return &api.NotLeader{}
-	case versionOf(reply) <= minVersion: // it would take the call for this master's own
-		return &api.NotLeader{Leader: leader.Address}
 	case confidential && !api.Encrypted(link.AuthInfo): // the cluster is being closed; only the caller can consent to plaintext
 		return &api.NotLeader{Leader: leader.Address}
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -21,7 +20,6 @@ type leader struct {
 	ctx  context.Context // ends with the term; safe for concurrent use
 	work *errgroup.Group // the loop's background work
 
-	upToDate atomic.Bool   // the cluster has the latest version; safe for concurrent use
 	kept     keptLogs      // safe for concurrent use
 	shared   sharedMessage // safe for concurrent use
 	advisers advisers      // safe for concurrent use
@@ -60,7 +58,6 @@ func (m *Master) run(ctx context.Context, term uint64) error {
 	}, l, time.Now())
 	l.openLedger()
 	m.leading.Store(l)
-	l.work.Go(l.raiseVersion)
 	if m.config.Kubernetes != nil {
 		l.work.Go(func() error { l.annotatePods(); return nil })
 	}

@@ -38,8 +38,6 @@ func (m *Master) checkJoin(ctx context.Context, r *api.AddMasterRequest) error {
 	}
 	defer connection.Close()
 	other := api.NewClusterClient(connection)
-	var version uint32
-	m.replica.Read(func(s *state.Machine) { version = s.Version() })
 	reply, err := other.Ping(ctx, &api.PingRequest{})
 	switch {
 	case err != nil:
@@ -48,8 +46,6 @@ func (m *Master) checkJoin(ctx context.Context, r *api.AddMasterRequest) error {
 		return fault.WithClass(fault.Permanent, fmt.Errorf("the master at %s is %s, not %s", r.GetAddress(), reply.GetId(), r.GetId()))
 	case reply.GetCluster() != m.config.Cluster:
 		return fault.WithClass(fault.Permanent, fmt.Errorf("the master at %s belongs to cluster %s, but this is %s", r.GetAddress(), reply.GetCluster(), m.config.Cluster))
-	case versionOf(reply) < version:
-		return fault.WithClass(fault.Permanent, fmt.Errorf("the master at %s runs an earlier fletch than the others: upgrade it first", r.GetAddress()))
 	}
 	status, err := other.Status(ctx, &api.StatusRequest{Masters: true})
 	if err != nil {

@@ -122,10 +122,10 @@ func (m *Master) ping(ctx context.Context, address string, options ...grpc.CallO
 	return reply
 }
 
-// Ping returns this master's identity, term and version.
+// Ping returns this master's identity and term.
 func (s *clusterServer) Ping(context.Context, *api.PingRequest) (*api.PingReply, error) {
 	return &api.PingReply{
-		Id: s.config.ID, Cluster: s.config.Cluster, Pid: int64(os.Getpid()), Term: s.replica.Term(), Version: latestVersion,
-		Generation: s.replica.Generation(), Protocol: api.Protocol, Lookups: true, Outputs: true, Tokens: true,
+		Id: s.config.ID, Cluster: s.config.Cluster, Pid: int64(os.Getpid()), Term: s.replica.Term(),
+		Generation: s.replica.Generation(),
 	}, nil
 }

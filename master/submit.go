@@ -65,7 +65,7 @@ func (l *leader) submit(ctx context.Context, r *api.SubmitRequest, graph *plan.G
 	release := l.retention.hold(uploads...)
 	defer release()
 
-	c, err := l.submission(ctx, r, graph, l.version(ctx))
+	c, err := l.submission(ctx, r, graph)
 	user := (&state.Job{User: c.User}).Owner()
 	if _, gone := errors.AsType[*api.NotFound](err); gone && l.uploadLimit(user) > 0 {
 		// The error still wraps NotFound, so that the client uploads once more.
@@ -87,7 +87,7 @@ func (l *leader) submit(ctx context.Context, r *api.SubmitRequest, graph *plan.G
 }
 
 // submission returns the command for a request, without splits and plan, once a quorum of masters has the job's files.
-func (l *leader) submission(ctx context.Context, r *api.SubmitRequest, graph *plan.Graph, version clusterVersion) (c state.Submit, err error) {
+func (l *leader) submission(ctx context.Context, r *api.SubmitRequest, graph *plan.Graph) (c state.Submit, err error) {
 	c = state.Submit{
 		ID:       r.GetId(),
 		Graph:    graph,
@@ -96,9 +96,6 @@ func (l *leader) submission(ctx context.Context, r *api.SubmitRequest, graph *pl
 		Code:     state.Code{Plugin: r.GetPlugin(), Program: r.GetProgram(), Protocol: r.GetProtocol()},
 		Settings: settingsOf(r.GetSettings()),
 		Unlisted: true,
-	}
-	if err := version.require(latestVersion, "jobs"); err != nil {
-		return c, err
 	}
 	if err := graph.CheckQuarantine(c.Settings.MaxFailedRecords); err != nil {
 		return c, fault.WithClass(fault.Permanent, err)

@@ -49,9 +49,6 @@ func (s *clusterServer) AddToken(ctx context.Context, r *api.AddTokenRequest) (*
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
-	if err := l.version(ctx).require(minVersion, "tokens"); err != nil {
-		return nil, err
-	}
 	now := time.Now()
 	return &api.AddTokenReply{}, l.apply(ctx, state.AddToken{At: now, Token: state.Token{
 		ID: t.GetId(), Name: t.GetName(), Role: t.GetRole(), Hash: t.GetHash(), Created: now, Ends: now.Add(valid), By: userOf(ctx, ""),

@@ -15,9 +15,6 @@ import (
 // SetQuota changes what a user may have.
 func (s *clusterServer) SetQuota(ctx context.Context, r *api.SetQuotaRequest) (*api.SetQuotaReply, error) {
 	l, err := s.leader()
-	if err == nil {
-		err = l.version(ctx).require(3, "quotas")
-	}
 	if err != nil {
 		return nil, err
 	}

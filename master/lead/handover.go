@@ -55,8 +55,6 @@ type refusal struct {
 }
 
 const (
-	// handoverVersion is the version of the cluster from which all masters know state.Move.
-	handoverVersion = 2
 	// maxReceivers is among how many workers outputs are divided at a time. A few transfers fill the sender's link.
 	maxReceivers = 4
 	// maxCopies limits the outputs that are under way from one worker, and so the size of orders and commands.
@@ -82,11 +80,10 @@ func (l *Coordinator) hearHandover(now time.Time, c *Connection, s *api.Heartbea
 	if !s.GetForGood() {
 		w.handover = nil
 	} else if w.handover == nil {
-		l.host.Read(func(m *state.Machine) {
-			if m.Version() >= handoverVersion {
-				w.handover = &handover{copies: map[state.AttemptID]*copying{}, gone: map[state.AttemptID]int{}, refused: map[string]refusal{}, moved: map[string]int{}}
-			}
-		})
+		w.handover = &handover{
+			copies: map[state.AttemptID]*copying{}, gone: map[state.AttemptID]int{},
+			refused: map[string]refusal{}, moved: map[string]int{},
+		}
 	}
 	for _, report := range s.GetCopied() {
 		x := c.copies[report.GetAttempt()]

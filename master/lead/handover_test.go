@@ -3,18 +3,16 @@ package lead
 import (
 	"slices"
 	"testing"
-	"time"
 
 	"fletch/api"
 	"fletch/fault"
 	"fletch/master/state"
 )
 
-// leavingWorld returns a cluster of that version in which w1 holds the outputs of three tasks, w2 reads them, and w1 has just got notice.
-func leavingWorld(t *testing.T, version uint32) (w *world, leaver, stayer *peer) {
+// leavingWorld returns a cluster in which w1 holds the outputs of three tasks, w2 reads them, and w1 has just got notice.
+func leavingWorld(t *testing.T) (w *world, leaver, stayer *peer) {
 	t.Helper()
 	w = newWorld(t)
-	w.Propose(state.Raise{Version: version}, func(time.Time, state.Outcome, error) {})
 	leaver = w.connect(&api.Hello{Id: "w1", Slots: 3})
 	w.submit("a", 3, state.Settings{})
 	stayer = w.connect(&api.Hello{Id: "w2", Slots: 2})
@@ -46,7 +44,7 @@ func (w *world) wantHolders(want ...string) {
 }
 
 func TestHandover(t *testing.T) {
-	w, leaver, stayer := leavingWorld(t, handoverVersion)
+	w, leaver, stayer := leavingWorld(t)
 	outputs := stayer.copied("")
 	w.pass(4 * TickInterval)
 	if w.wantHolders("w2"); !leaver.released || !slices.Equal(stayer.readsFrom, []string{"w2:1"}) {
@@ -76,7 +74,7 @@ func TestHandoverFindsAnotherReceiver(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, _, stayer := leavingWorld(t, handoverVersion)
+			w, _, stayer := leavingWorld(t)
 			w.connect(&api.Hello{Id: "old", Slots: 2, Protocol: api.Protocol - 1})
 			third := w.connect(&api.Hello{Id: "w3", Slots: 2})
 			happens(stayer)
@@ -90,7 +88,7 @@ func TestHandoverFindsAnotherReceiver(t *testing.T) {
 
 // TestReceiverStaysForMove gives notice to an idle receiver while the move is in the log, but not applied.
 func TestReceiverStaysForMove(t *testing.T) {
-	w, _, stayer := leavingWorld(t, handoverVersion)
+	w, _, stayer := leavingWorld(t)
 	third := w.connect(&api.Hello{Id: "w3", Slots: 2})
 	stayer.copied("disk full")
 	w.pass(TickInterval)
@@ -102,7 +100,7 @@ func TestReceiverStaysForMove(t *testing.T) {
 }
 
 func TestSlowSenderIsNotAskedTwice(t *testing.T) {
-	w, _, stayer := leavingWorld(t, handoverVersion)
+	w, _, stayer := leavingWorld(t)
 	one, two := w.connect(&api.Hello{Id: "w3", Slots: 1}), w.connect(&api.Hello{Id: "w4", Slots: 1})
 	stayer.copied("disk full")
 	if w.pass(3 * copyTime); len(one.copies)+len(two.copies)+len(stayer.copies) != 3 {
@@ -111,7 +109,7 @@ func TestSlowSenderIsNotAskedTwice(t *testing.T) {
 }
 
 func TestSlowReceiverStillCounts(t *testing.T) {
-	w, _, stayer := leavingWorld(t, handoverVersion)
+	w, _, stayer := leavingWorld(t)
 	w.pass(3 * copyTime)
 	if n := len(stayer.copied("")); n != 3 {
 		t.Errorf("%d copies of 3 outputs were ordered", n)
@@ -121,7 +119,7 @@ func TestSlowReceiverStillCounts(t *testing.T) {
 }
 
 func TestDamagedOutputsAreGivenUp(t *testing.T) {
-	w, leaver, stayer := leavingWorld(t, handoverVersion)
+	w, leaver, stayer := leavingWorld(t)
 	for range maxGone {
 		stayer.copied("gone")
 		w.pass(TickInterval)
@@ -135,7 +133,7 @@ func TestDamagedOutputsAreGivenUp(t *testing.T) {
 // TestLateReceiver has the only receiver arrive when the time is up. It has performed a step with files, which its first task must not follow
 // with the end of the job.
 func TestLateReceiver(t *testing.T) {
-	w, leaver, stayer := leavingWorld(t, handoverVersion)
+	w, leaver, stayer := leavingWorld(t)
 	stayer.leave()
 	leaver.say(&api.Heartbeat{Ending: true})
 	w.pass(2 * TickInterval)
@@ -147,11 +145,5 @@ func TestLateReceiver(t *testing.T) {
 	w.pass(lostAfter)
 	if w.wantHolders("w3"); len(late.started) == 0 || len(late.let) > 0 {
 		t.Errorf("it runs %d attempts, and has dropped %v", len(late.started), late.let)
-	}
-}
-
-func TestNoHandoverWithOldMasters(t *testing.T) {
-	if _, leaver, stayer := leavingWorld(t, 1); len(stayer.copies) > 0 || leaver.released {
-		t.Errorf("%v are copied; it may end: %v", stayer.copies, leaver.released)
 	}
 }

@@ -10,7 +10,7 @@ import (
 // TestReaderOfAnEarlierLeader fails an attempt that may not know of a move. That explains missing blocks, but not a damaged piece.
 func TestReaderOfAnEarlierLeader(t *testing.T) {
 	for _, damaged := range []bool{false, true} {
-		w, _, stayer := leavingWorld(t, handoverVersion)
+		w, _, stayer := leavingWorld(t)
 		stayer.copied("")
 		w.pass(TickInterval)
 		w.lead()

@@ -86,7 +86,6 @@ func TestWaitForFittingWorker(t *testing.T) {
 func TestWaitAtUserLimit(t *testing.T) {
 	w := newWorld(t)
 	w.submit("a", 20, state.Settings{})
-	w.machine.Apply(state.Raise{Version: 3})
 	if _, err := w.machine.Apply(state.SetQuota{User: state.AllUsers, Settings: state.QuotaSettings{MaxSlots: new(int32(2))}}); err != nil {
 		t.Fatal(err)
 	}

@@ -8,18 +8,19 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"fletch/api"
 )
 
-// PreamblePrefix starts a connection from another master's replica. The rest of the line is the version of the protocol
+// PreamblePrefix starts a connection from another master's replica. The rest of the line is api.Protocol
 // and the identity of the cluster. The other side answers with a line before raft sends anything:
 //
-//	FLETCH-RAFT/1 <cluster> <generation, unless it is zero>\n
+//	FLETCH-RAFT/<protocol> <cluster> <generation, unless it is zero>\n
 //	OK <ID of the answering master> <last index of its log, once that is read>\n
 //	NO <why>\n
 const PreamblePrefix = "FLETCH-RAFT/"
 
 const (
-	preambleVersion = "1"
 	maxLine         = 512 // bytes of the preamble or its answer
 	preambleTimeout = 10 * time.Second
 )
@@ -37,7 +38,7 @@ func sendPreamble(conn net.Conn, cluster string, generation uint64, deadline tim
 	if err := conn.SetDeadline(deadline); err != nil {
 		return "", -1, err
 	}
-	if _, err := fmt.Fprintf(conn, "%s%s %s\n", PreamblePrefix, preambleVersion, cluster); err != nil {
+	if _, err := fmt.Fprintf(conn, "%s%d %s\n", PreamblePrefix, api.Protocol, cluster); err != nil {
 		return "", -1, fmt.Errorf("send the preamble: %w", err)
 	}
 	line, err := readLine(conn)
@@ -85,10 +86,10 @@ func checkPreamble(line, cluster string, admit func(generation uint64) error) er
 	if !ok {
 		return errors.New("it does not start like a connection from a master")
 	}
-	version, theirs, _ := strings.Cut(rest, " ")
-	if version != preambleVersion {
-		return fmt.Errorf("it uses version %.20q of the protocol between masters, and this master uses version %s: run the same version of fletch on all masters",
-			version, preambleVersion)
+	protocol, theirs, _ := strings.Cut(rest, " ")
+	if protocol != strconv.Itoa(api.Protocol) {
+		return fmt.Errorf("it has protocol %.20q, and this master has protocol %d: "+
+			"stop all masters, and start them with the same version of fletch", protocol, api.Protocol)
 	}
 	theirs, number, restored := strings.Cut(theirs, " ")
 	if theirs != cluster {

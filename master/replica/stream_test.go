@@ -9,6 +9,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -16,6 +17,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"fletch/api"
 )
 
 // lines collects what is logged.
@@ -57,8 +60,9 @@ func TestForeignConnections(t *testing.T) {
 		name, sends string
 		answer, log string
 	}{
-		{"another cluster", "FLETCH-RAFT/1 production\n", `NO it belongs to cluster "production", and this master to "test"`, `it belongs to cluster "production"`},
-		{"another version", "FLETCH-RAFT/2 test\n", "NO it uses version", "run the same version of fletch"},
+		{"another cluster", ownPreamble + " production\n", `NO it belongs to cluster "production", and this master to "test"`, `it belongs to cluster "production"`},
+		{"a lower protocol", "FLETCH-RAFT/0 test\n", "NO it has protocol", "stop all masters"},
+		{"a higher protocol", "FLETCH-RAFT/1000 test\n", "NO it has protocol", "stop all masters"},
 		{"no preamble", "\x00\x01\x02garbage\n", "NO it does not start", "does not start like a connection from a master"},
 		{"an endless line", strings.Repeat("x", 10*maxLine), "", fmt.Sprint("no end within ", maxLine)},
 		{"nothing", "", "", "EOF"},
@@ -196,11 +200,11 @@ func (s *script) SetDeadline(time.Time) error { return nil }
 
 // FuzzWelcome looks for a preamble that is accepted although it is not this cluster's, or after which too much is read.
 func FuzzWelcome(f *testing.F) {
-	f.Add([]byte("FLETCH-RAFT/1 test\n"))
-	f.Add([]byte("FLETCH-RAFT/1 other\nrest"))
-	f.Add([]byte("FLETCH-RAFT/1 test 17\n"))
+	f.Add([]byte(ownPreamble + " test\n"))
+	f.Add([]byte(ownPreamble + " other\nrest"))
+	f.Add([]byte(ownPreamble + " test 17\n"))
 	f.Fuzz(func(t *testing.T, sent []byte) {
-		const good = "FLETCH-RAFT/1 test\n"
+		good := ownPreamble + " test\n"
 		conn := &script{in: bytes.NewReader(sent)}
 		used := generation{blank: func() bool { return false }}
 		err := answerPreamble(conn, "test", "m1", used.admit, time.Time{})
@@ -268,3 +272,6 @@ func TestLargeMessage(t *testing.T) {
 		}
 	})
 }
+
+// ownPreamble begins a preamble of this protocol.
+var ownPreamble = PreamblePrefix + strconv.Itoa(api.Protocol)

@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"io"
 	"math/rand/v2"
 	"net"
@@ -42,7 +43,7 @@ func TestForeignBytes(t *testing.T) {
 		"SSH":                  "SSH-2.0-OpenSSH_9.6\r\n" + string(noise[:500]),
 		"a preface, and noise": preface + string(noise),
 		"a preface, and a frame that is too large": preface + string(huge) + string(noise),
-		"raft of another cluster":                  "FLETCH-RAFT/1 another\n" + string(noise),
+		"raft of another cluster":                  fmt.Sprintf("FLETCH-RAFT/%d another\n", api.Protocol) + string(noise),
 		"raft without an end":                      "FLETCH-RAFT/1 " + strings.Repeat("x", 1<<20),
 		"a header without an end":                  "GET / HTTP/1.1\r\nHost: x\r\nX: " + strings.Repeat("x", 1<<20),
 		"an address without an end":                "GET /" + strings.Repeat("x", 1<<20),
