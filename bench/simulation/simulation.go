@@ -139,6 +139,7 @@ func (s *simulation) submit(ctx context.Context, job *engine.Job, cores int) err
 		if err != nil {
 			return err
 		}
+		graph.Run = &plan.RunSpec{Lease: plan.DefaultLease}
 		listing, _, err := (&steps.Job{ID: jobID, Graph: graph, Program: job.Program()}).List(ctx, 0)
 		if err != nil {
 			return err

@@ -85,17 +85,11 @@ var table = []file{
 		{"a damaged copy of a quarantine", `«sum != part.CRC32C»`, "false", "TestDamagedQuarantine"},
 	}},
 	{"internal/commit/checkpoint/begin.go", []safeguard{
-		{"an append after the resumed job was listed", `if «published» {`, "false", "TestAppendAfterListing"},
-		{"a commit while the resumed job begins", `«d.checkAsListed(ctx, &r)»; err != nil { // again`, "nil", "TestCommitDuringBegin"},
-		{"a late begin after a later run", `case «found.owner() == *r.Replaces» ||`, "true", "TestLateBeginSparesALaterRun"},
-	}},
-	{"internal/commit/checkpoint/compat_1_8.go", []safeguard{
-		{"a resumed job that begins during a commit", `if err = «d.checkNotResumed(ctx, job)»; err == nil {`, "nil", "TestBeginDuringCommit"},
-		{"a commit that has failed in doubt", `} else if «refused(err)» {`, "true", "internal/commit/steps.TestResumeAfterAFailedCommit"},
+		{"a late begin after a later run", `case «found.owner() == r.Replaces» ||`, "true", "TestLateBeginSparesALaterRun"},
 	}},
 	{"internal/commit/checkpoint/cleanup.go", []safeguard{
 		{"a resumed job that begins during a clean-up", `err != nil || «found.owner().Run == job» {`, "true", "TestRunDuringRemovalOfTheRecord"},
-		{"outputs count as published after a success", `«r.Runs = nil» //`, skipped, "TestRunAfterASuccessCommits"},
+		{"outputs count as published after a success", `«r.Runs = nil» //`, skipped, "TestMarkedCommitIsSkipped"},
 	}},
 	{"internal/commit/runs/hold.go", []safeguard{
 		{"a decision after the listing", `if «Decisions(r.Graph, c.Runs, t) != t.Seen» ||`, "false", "TestDecisionAfterTheListing"},
@@ -361,10 +355,6 @@ var table = []file{
 	}},
 	{"internal/commit/steps/files.go", []safeguard{
 		{"an output with hidden files", `if «overlaps» {`, "false", "TestOutputsAvoidHiddenFiles"},
-	}},
-	{"internal/commit/steps/commit.go", []safeguard{
-		{"a refusal after a try that may have committed", `return «!repeated» && `, "true", "TestResumeAfterAFailedCommit"},
-		{"new records without the list of their files", `&& «r.Graph.Consumes() == ""» {`, "false", "TestCommitNeedsTheConsumedFiles"},
 	}},
 	{"worker/directory.go", []safeguard{
 		{"another process's directory", `case «!locked»:`, "false", "TestDirectory"},

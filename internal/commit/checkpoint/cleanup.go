@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"slices"
-	"strings"
 
 	"fletch/fault"
 	"fletch/internal/plan"
@@ -14,9 +12,7 @@ import (
 
 // Cleanup removes what is not needed any more after a job has ended, unless a later job has begun to use the directory.
 //
-// After a success it removes the pieces and seals, then the record, and then the marks. A crash before the record is gone leaves a job that
-// skips its published outputs if it is resumed. A crash after that leaves marks that no record refers to. The marks must not go first: a
-// record without them says that nothing was committed (invariant 5).
+// After a success it removes the pieces and seals, then the record, and then the directory.
 func Cleanup(ctx context.Context, g *plan.Graph, job string, succeeded bool) error {
 	d, err := Open(ctx, g)
 	if err != nil {
@@ -31,7 +27,7 @@ func Cleanup(ctx context.Context, g *plan.Graph, job string, succeeded bool) err
 		if err := d.removeOrphans(ctx); err != nil {
 			return err
 		}
-		return d.removeRest(ctx, r.Runs)
+		return d.removeRest(ctx)
 	case latest != job:
 		return err
 	}
@@ -42,7 +38,7 @@ func Cleanup(ctx context.Context, g *plan.Graph, job string, succeeded bool) err
 	if err != nil || keep && !succeeded {
 		return err
 	}
-	// Until the record changes, a resumed job knows that the outputs are published. One may have begun while the pieces were removed.
+	// A resumed job may have begun while the pieces were removed.
 	if latest, _, err := d.latestRun(ctx); latest != job {
 		return err
 	}
@@ -63,7 +59,7 @@ func Cleanup(ctx context.Context, g *plan.Graph, job string, succeeded bool) err
 	} else if err != nil && !errors.Is(err, storage.ErrGone) {
 		return err
 	}
-	return d.removeRest(ctx, r.Runs)
+	return d.removeRest(ctx)
 }
 
 // removeOrphans removes what a job has stored after the record was gone. Not all names tell whose they are, so it looks for a later run after the listing.
@@ -80,12 +76,9 @@ func (d Dir) removeOrphans(ctx context.Context) error {
 	return d.folder.Delete(ctx, names...)
 }
 
-// removeRest removes the marks of a job's runs and the directory, once the record is gone.
-func (d Dir) removeRest(ctx context.Context, runs []run) error {
-	err := d.remove(ctx, markPrefix, func(name string) bool {
-		return slices.ContainsFunc(runs, func(r run) bool { return strings.Contains(name, "."+r.ID+"-") })
-	})
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+// removeRest removes the directory, once the record is gone.
+func (d Dir) removeRest(ctx context.Context) error {
+	if err := d.removeMarks(ctx); err != nil {
 		return err
 	}
 	return d.folder.Remove(ctx, prefix)

@@ -22,7 +22,7 @@ type Contents struct {
 	Complete bool
 	Pieces   []plan.Part // in order
 	Skipped  int         // the pieces that are unfinished or damaged, and that no other one replaces
-	Columns  []Column    // none if version 1.8 has written all pieces
+	Columns  []Column    // none if no piece records them
 }
 
 // IsRecord reports whether a file is the one that makes a checkpoint directory.

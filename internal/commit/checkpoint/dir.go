@@ -24,9 +24,6 @@ const (
 	piecePrefix      = prefix + "piece."
 	loopPrefix       = prefix + "loop."
 	quarantinePrefix = prefix + "quarantine."
-	markPrefix       = prefix + "commit" // begins the next two
-	startedPrefix    = prefix + "committing."
-	committedPrefix  = prefix + "committed."
 )
 
 // Each file ends with a JSON value and a footer that has the format, the value's length and its CRC32C.

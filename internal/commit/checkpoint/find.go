@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
 	"time"
 
@@ -30,10 +29,8 @@ type Search struct {
 
 // Terms is what the record of a job's runs means for its checkpoints. It is zero if the job keeps no such record.
 type Terms struct {
-	// Recorded says that the record of the runs knows what the job publishes, so this one need not.
-	Recorded bool
-	// Fixed says that it also decides which run the job resumes: the one with the time Resumes, or none if that is zero. The directory may
-	// have the checkpoints of another run.
+	// Fixed says that the record of runs decides which run the job resumes: the one with the time Resumes, or none if
+	// that is zero. The directory may have the checkpoints of another run.
 	Fixed   bool
 	Resumes int64
 	// Reread forbids the use of checkpoints after sources without versions.
@@ -100,7 +97,7 @@ func (s *Search) Skip() *plan.Earlier {
 		}
 	}
 	if s.is = s.was; s.terms.Fixed && len(s.was.Runs) > 0 {
-		s.is.Runs, s.is.Replaces = append(s.was.Runs[max(len(s.was.Runs)+1-maxRuns, 0):], run{ID: s.job}), nil
+		s.is.Runs, s.is.Replaces = append(s.was.Runs[max(len(s.was.Runs)+1-maxRuns, 0):], run{ID: s.job}), owner{}
 		e.Record = s.is.encode()
 	}
 	return e
@@ -136,42 +133,24 @@ func (s *Search) Find(ctx context.Context, splits map[int][]plan.Split, partitio
 		s.is.Args += " redo"
 	}
 	if len(s.was.Runs) == 0 {
-		s.is.Replaces = &s.owner
+		s.is.Replaces = s.owner
 	}
-	if len(s.was.Runs) > 0 || !g.Checkpoints.Resume {
-		var err error
-		if s.is.Marks, err = s.dir.marks(ctx, markPrefix); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	for i := range g.Nodes {
+		n := &g.Nodes[i]
+		if n.Checkpoint == nil {
+			continue
+		}
+		stored, err := s.checkpoint(ctx, in, n)
+		if err != nil {
 			return nil, err
 		}
+		s.earlier.Stored = append(s.earlier.Stored, stored)
+		s.is.Checkpoints[n.Checkpoint.Name] = entry{stored.ID, in.of(i)}
 	}
-	own := run{ID: s.job}
-	for i := range g.Nodes {
-		switch n := &g.Nodes[i]; {
-		case n.Checkpoint != nil:
-			stored, err := s.checkpoint(ctx, in, n)
-			if err != nil {
-				return nil, err
-			}
-			s.earlier.Stored = append(s.earlier.Stored, stored)
-			s.is.Checkpoints[n.Checkpoint.Name] = entry{stored.ID, in.of(i)}
-		case n.Sink != nil && !n.WritesStdout():
-			published, err := s.published(ctx, in, n, s.was.Runs)
-			if err == nil {
-				err = s.checkNotRepeated(ctx, in, n)
-			}
-			if err != nil {
-				return nil, err
-			}
-			if published {
-				s.earlier.Published = append(s.earlier.Published, i)
-				s.note("%s is skipped: an earlier run has published it", n.Sink.Path)
-			}
-			if !s.terms.Recorded {
-				own.Outputs = append(own.Outputs, output{storage.OutputID(s.job, i), hash(n.Sink.Path), in.of(i)})
-			}
-		}
+	if err := s.findPublished(ctx, in); err != nil {
+		return nil, err
 	}
-	s.is.Runs = append(s.was.Runs[max(len(s.was.Runs)+1-maxRuns, 0):], own)
+	s.is.Runs = append(s.was.Runs[max(len(s.was.Runs)+1-maxRuns, 0):], run{ID: s.job})
 	return s.earlier, nil
 }
 

@@ -60,15 +60,3 @@ func TestDamagedRecordIsNotResumed(t *testing.T) {
 	_, err := Load(t.Context(), "second", g, Terms{})
 	wantError(t, err, "can't tell which outputs it has published")
 }
-
-// TestRunAfterASuccessCommits resumes a job that has succeeded, and has kept its checkpoints.
-func TestRunAfterASuccessCommits(t *testing.T) {
-	dir := t.TempDir()
-	first := begun(t, dir, "first")
-	first.Checkpoints.Keep = true
-	must(t, Commit(t.Context(), first, "first", tableSink, succeeds, nil))
-	must(t, Cleanup(t.Context(), first, "first", true))
-	if !listed(t, dir, "second").Commits(tableSink) {
-		t.Error("the next run skips its output")
-	}
-}

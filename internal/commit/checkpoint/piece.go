@@ -21,14 +21,14 @@ type index struct {
 	Name     string `json:"name"`  // of the file
 	Bytes    int64  `json:"bytes"` // of the rows, as plans measure them
 	Reusable bool   `json:"reusable"`
-	// Records is plan.Metrics.Records of the run that has made the piece. It is missing in the pieces of version 1.8.
+	// Records is plan.Metrics.Records of the run that has made the piece. It is zero if it is not recorded.
 	Records int64 `json:"records,omitempty"`
 	// Ends has, for each frame, the offset and the number of rows at its end.
 	Ends [][2]int64 `json:"ends"`
-	// Columns are missing in the pieces of version 1.8. Jobs don't read them.
+	// Columns are optional, because jobs don't read them.
 	Columns []Column `json:"columns,omitempty"`
-	// Checksums are those of the piece, of its forks, and of its stage's input, ranked: see plan.Checksums.Ranked. They
-	// are missing in the pieces of version 1.10 and earlier.
+	// Checksums are those of the piece, of its forks, and of its stage's input, ranked: see plan.Checksums.Ranked. Only
+	// those that a piece has are compared.
 	Checksums plan.Checksums `json:"checksums,omitempty"`
 	// Zones defines the time zones in the frames. A piece that has any has zonedFormat.
 	Zones []byte `json:"zones,omitempty"`

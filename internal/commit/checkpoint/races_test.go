@@ -68,16 +68,7 @@ func wantError(t *testing.T, err error, text string) {
 	}
 }
 
-func succeeds() error { return nil }
-
-func TestCommitDuringBegin(t *testing.T) {
-	dir := t.TempDir()
-	first, second := begun(t, dir, "first"), listed(t, dir, "second")
-	ctx := pausedAt(t, second, "Put", func() { must(t, Commit(t.Context(), first, "first", tableSink, succeeds, nil)) })
-	wantError(t, Begin(ctx, second), "only if it has failed")
-}
-
-// A begin step stalls just before its record appears, until a later run has committed.
+// A begin step stalls just before its record appears, until a later run has begun.
 func TestRunDuringBegin(t *testing.T) {
 	for _, resumes := range []bool{false, true} {
 		dir := t.TempDir()
@@ -85,30 +76,19 @@ func TestRunDuringBegin(t *testing.T) {
 			begun(t, dir, "earlier")
 		}
 		stalled := listed(t, dir, "stalled")
-		ctx := pausedAt(t, stalled, "Put", func() { must(t, Commit(t.Context(), begun(t, dir, "later"), "later", tableSink, succeeds, nil)) })
+		var later *plan.Graph
+		ctx := pausedAt(t, stalled, "Put", func() { later = begun(t, dir, "later") })
 		wantError(t, Begin(ctx, stalled), "another process")
-		if listed(t, dir, "last").Commits(tableSink) {
-			t.Errorf("resumes %t: the last run commits the sink again", resumes)
-		}
+		wantOwner(t, later, "later")
 	}
-}
-
-func TestBeginDuringCommit(t *testing.T) {
-	dir := t.TempDir()
-	first := begun(t, dir, "first")
-	ctx := pausedAt(t, first, "Put", func() { begun(t, dir, "second") })
-	commit := func() error { t.Error("both runs commit"); return nil }
-	wantError(t, Commit(ctx, first, "first", tableSink, commit, func(error) bool { return true }), "has taken over")
 }
 
 func TestBeginDuringCleanup(t *testing.T) {
 	dir := t.TempDir()
 	first := begun(t, dir, "first")
-	must(t, Commit(t.Context(), first, "first", tableSink, succeeds, nil))
-	must(t, Cleanup(pausedAt(t, first, "List", func() { begun(t, dir, "second") }), first, "first", true))
-	if listed(t, dir, "third").Commits(tableSink) {
-		t.Error("if the second run fails, its successor commits what the first one has committed")
-	}
+	var second *plan.Graph
+	must(t, Cleanup(pausedAt(t, first, "List", func() { second = begun(t, dir, "second") }), first, "first", true))
+	wantOwner(t, second, "second")
 }
 
 // The clean-up stalls just before it removes the record, until a later run has begun.
@@ -125,29 +105,15 @@ func TestRunDuringRemovalOfTheRecord(t *testing.T) {
 	}
 }
 
-func TestAppendAfterListing(t *testing.T) {
-	dir := t.TempDir()
-	staged, err := storage.NewOutput(storage.OutputID("first", fileSink), *begun(t, dir, "first").Nodes[fileSink].Sink)
-	must(t, err)
-	w, err := staged.Create("attempt", 0)
-	must(t, err)
-	part, err := w.Commit()
-	must(t, err)
-	second := listed(t, dir, "second")
-	must(t, staged.Publish([]plan.Part{part}))
-	wantError(t, Release(t.Context(), second), "has just appended")
-}
-
-// The clean-up of a job that keeps its checkpoints stalls just before it writes the record, until a later run has committed.
+// The clean-up of a job that keeps its checkpoints stalls just before it writes the record, until a later run has begun.
 func TestRunDuringKeepingCleanup(t *testing.T) {
 	for before, want := range map[string]string{"PutIf": "another run has taken over", "Put": "another process"} {
 		dir := t.TempDir()
 		first := listedWith(t, dir, "first", true, keeping)
 		must(t, Begin(t.Context(), first))
-		ctx := pausedAt(t, first, before, func() { must(t, Commit(t.Context(), begun(t, dir, "later"), "later", tableSink, succeeds, nil)) })
+		var later *plan.Graph
+		ctx := pausedAt(t, first, before, func() { later = begun(t, dir, "later") })
 		wantError(t, Cleanup(ctx, first, "first", true), want)
-		if listed(t, dir, "last").Commits(tableSink) {
-			t.Errorf("stalled before %s: the last run commits the sink again", before)
-		}
+		wantOwner(t, later, "later")
 	}
 }

@@ -23,12 +23,10 @@ type record struct {
 	Checkpoints map[string]entry `json:"checkpoints"`
 	// Sizes has the sizes of the splits of each connector's source. With them, a run that does not read the source has the same plan.
 	Sizes map[string][]int64 `json:"sizes,omitempty"`
-	// Marks names the marks that were there when the latest run was listed.
-	Marks []string `json:"marks,omitempty"`
 	// Succeeded is the run that has kept the checkpoints, once Runs is empty.
 	Succeeded string `json:"succeeded,omitempty"`
-	// Replaces is the owner of the record that a first run has found when it was listed. It is nil if 1.8 has listed it.
-	Replaces *owner `json:"replaces,omitempty"`
+	// Replaces is the owner of the record that a first run has found when it was listed.
+	Replaces owner `json:"replaces,omitzero"`
 }
 
 // owner tells the records of different runs apart. It is zero if there is no record.
@@ -57,13 +55,7 @@ func (r *record) latest() string {
 
 type run struct {
 	ID      string   `json:"id"`
-	Outputs []output `json:"outputs"` // those that it was going to publish
-}
-
-type output struct {
-	ID          string      `json:"id"`   // storage.OutputID
-	Path        string      `json:"path"` // a hash
-	Fingerprint fingerprint `json:"fingerprint"`
+	Outputs []output `json:"outputs,omitempty"` // see old_forms.go
 }
 
 // entry says which pieces belong to a checkpoint.

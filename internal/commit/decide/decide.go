@@ -117,9 +117,6 @@ func Decide(facts Facts) (Decision, error) {
 	d := &decider{facts: facts, graph: facts.Graph, spec: facts.Graph.Run, sinks: runs.Sinks(facts.Graph)}
 	d.Actions, d.Updates, d.Ranges = map[int]Action{}, map[int]*plan.Update{}, map[int]Range{}
 	d.Gaps, d.Skips = map[int][]*runs.Gap{}, map[int]ledger.Skips{}
-	if d.spec == nil { // the submitter is older than version 1.9
-		d.spec = &plan.RunSpec{}
-	}
 	rules := []func() error{d.chooseRun, d.checkLedgers, d.warnOfLostRepairs, d.chooseRanges, d.chooseFiles, d.nameGaps}
 	if d.graph.Repair() != "" {
 		rules = []func() error{d.chooseRepair, d.chooseRepairRanges, d.chooseRepairFiles, d.nameGaps}

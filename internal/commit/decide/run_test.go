@@ -22,7 +22,6 @@ func halfLost(w *world) {
 
 func otherArguments(w *world) { w.Runs[0].Args = "other" }
 func noLedgers(w *world)      { w.Ledgers = nil }
-func noRunSpec(w *world)      { w.Graph.Run, w.Record = nil, "" }
 
 func namesake(sink int, r ledger.Run) change {
 	return func(w *world) { w.Ledgers[sink].Namesakes = []ledger.Entry{{Run: r}} }
@@ -113,8 +112,8 @@ func TestNamesakes(t *testing.T) {
 
 func TestWithoutRecord(t *testing.T) {
 	check(t, []scenario{{
-		name:  "submitter of version 1.8",
-		given: given(noLedgers, noRunSpec),
+		name:  "neither a name nor a position",
+		given: given(noLedgers, func(w *world) { w.Record = "" }),
 		want:  "compute, compute",
 	}, {
 		name:  "half a commit with a position",

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"fletch/fault"
-	"fletch/internal/commit/checkpoint"
 	"fletch/internal/commit/runs"
 	"fletch/internal/coord/outcome"
 	"fletch/internal/diag/failpoint"
@@ -28,9 +26,6 @@ import (
 // any output is or may be published.
 func (j *Job) Commit(ctx context.Context, parts, quarantine map[int][]plan.Part, earlier outcome.Tries) outcome.Commit {
 	r, err := j.openWithFiles(ctx)
-	if err == nil {
-		err = r.checkListed()
-	}
 	if err != nil {
 		return j.undecided(j.Graph.CommitOrder(), earlier, err)
 	}
@@ -50,7 +45,9 @@ func (j *Job) Commit(ctx context.Context, parts, quarantine map[int][]plan.Part,
 		if recorded {
 			got = r.commitDecided(ctx, n, o, repeated)
 		} else {
-			got = r.classify(n, r.commit(ctx, n, parts[n.ID], quarantine[n.ID], repeated), repeated)
+			err := r.sink(n).Commit(ctx, parts[n.ID], quarantine[n.ID])
+			failpoint.Pass(failpoint.SinkCommitted)
+			got = r.classify(n, named(n, err), repeated)
 		}
 		switch got.published {
 		case outcome.Complete:
@@ -74,21 +71,6 @@ func (j *Job) Commit(ctx context.Context, parts, quarantine map[int][]plan.Part,
 		return r.outcomeOf(u)
 	}
 	return outcome.Commit{Published: outcome.Complete, Cause: leftovers, Err: leftovers}
-}
-
-// checkListed returns an error if a master has dropped what the commit has to record.
-func (r *run) checkListed() error {
-	for i := range r.Graph.Nodes {
-		n := &r.Graph.Nodes[i]
-		readsNewFiles := n.Source != nil && n.Source.OnlyNew && !n.HasPosition()
-		if !readsNewFiles || len(r.sinks()) == 0 {
-			continue
-		}
-		if found := n.Source.Found; found == nil || found.Files > 0 && r.Graph.Consumes() == "" {
-			return fault.Permanentf("the commit lacks the list of the files that the job has read")
-		}
-	}
-	return nil
 }
 
 // undecided returns the outcome of a try that has stopped before its first commit.
@@ -156,27 +138,4 @@ func (r *run) stateAfter(n *plan.Node, o runs.Output, got sinkOutcome) runs.Stat
 // commitOrder returns the sinks that the job commits, with those that an earlier try has staged.
 func (r *run) commitOrder() []*plan.Node {
 	return slices.DeleteFunc(r.Graph.CommitOrder(), func(n *plan.Node) bool { return !r.Graph.Commits(n.ID) && !slices.Contains(r.Inherited, n.ID) })
-}
-
-// commit commits a sink that is not in a record of runs. A job whose submitter or masters are older than 1.9 has marks among its checkpoints instead.
-func (r *run) commit(ctx context.Context, n *plan.Node, parts, quarantine []plan.Part, repeated bool) error {
-	commit := func() error { return named(n, r.sink(n).Commit(ctx, parts, quarantine)) }
-	if n.Connector == nil || !r.usesCheckpoints() || r.record != nil {
-		defer failpoint.Pass(failpoint.SinkCommitted)
-		return commit()
-	}
-	isRefusal := func(err error) bool { return !repeated && fault.ClassOf(err) == fault.Permanent }
-	return checkpoint.Commit(ctx, r.Graph, r.ID, n.ID, commit, isRefusal)
-}
-
-// unmark tells a resumed job that the commit of some sinks, from the last one back, has not happened. A try that has rolled back can't do
-// that itself: it may have waited for another try, which commits.
-func (r *run) unmark(ctx context.Context, uncommitted int) (err error) {
-	all := r.commitOrder()
-	for i, n := range all {
-		if n.Connector != nil && i >= len(all)-uncommitted {
-			err = errors.Join(err, checkpoint.Unmark(ctx, r.Graph, r.ID, n.ID))
-		}
-	}
-	return err
 }

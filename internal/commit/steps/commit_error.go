@@ -57,7 +57,6 @@ func (u unfinishedCommit) refused() bool {
 }
 
 func (j *Job) commitAdvice(u unfinishedCommit) string {
-	const doubles = "running the job again would write the published records a second time"
 	advice := "repeat the command"
 	switch {
 	case j.Graph.TakesTurns():
@@ -65,10 +64,8 @@ func (j *Job) commitAdvice(u unfinishedCommit) string {
 		advice += " with --resume"
 	case u.inDoubt:
 		return j.Graph.CheckAdvice(j.ID)
-	case j.Graph.Resumable():
-		return doubles + ", unless it is resumed"
 	default:
-		return doubles
+		return "running the job again would write the published records a second time"
 	}
 	if u.inDoubt {
 		advice += " to find out, and"

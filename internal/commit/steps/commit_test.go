@@ -1,6 +1,7 @@
 package steps
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"syscall"
@@ -29,7 +30,8 @@ func TestFilesAfterATryInDoubt(t *testing.T) {
 		"nothing is staged":       {err: storage.ErrNotStaged, want: outcome.No},
 		"the run can't be opened": {run: unreadable, want: outcome.Maybe},
 	} {
-		g := &plan.Graph{Run: test.run, Nodes: []plan.Node{{Kind: plan.Sink, Sink: &plan.Location{Path: "a"}}}}
+		g := &plan.Graph{Nodes: []plan.Node{{Kind: plan.Sink, Sink: &plan.Location{Path: "a"}}}}
+		g.Run = cmp.Or(test.run, &plan.RunSpec{})
 		job := &Job{ID: "job-1", Graph: g, Process: test.process}
 		job.Files = func(string, *plan.Node) Sink { return commits{commit: func() error { return test.err }} }
 		got := job.Commit(t.Context(), nil, nil, outcome.Tries{MayHaveCommitted: true})

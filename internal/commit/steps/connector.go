@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"fletch/engine/exec"
-	"fletch/fault"
 	"fletch/internal/plan"
 )
 
@@ -44,8 +43,6 @@ func (j *Job) plan(ctx context.Context, source int, found *plan.Found) ([]plan.S
 	planSplits := steps.Plan
 	switch {
 	case steps.Advance == nil:
-	case found == nil:
-		return nil, fault.Permanentf("%v: a source with a position needs version 1.9 of fletch and of all masters", &j.Graph.Nodes[source])
 	case found.From == found.To:
 		return make([]plan.Split, 1), nil
 	default:

@@ -24,7 +24,7 @@ const (
 // Renew renews the job's leases. The caller repeats it every plan.RunSpec.RenewEvery from the start of Begin until the job has ended.
 func (j *Job) Renew(ctx context.Context) error {
 	r, err := j.open(ctx)
-	if err != nil || j.Graph.Run == nil {
+	if err != nil {
 		return err
 	}
 	// One system that is down must not let the leases in the others expire.
@@ -71,7 +71,7 @@ func (r *run) begin(ctx context.Context, n *plan.Node) error {
 	for tries := 0; ; tries++ {
 		err := r.sink(n).Begin(ctx)
 		reserved, _ := errors.AsType[*storage.ReservedError](err)
-		if reserved == nil || !n.WritesFiles() || r.Graph.Run == nil || tries == maxTakeovers {
+		if reserved == nil || !n.WritesFiles() || tries == maxTakeovers {
 			return err
 		}
 		stop := r.announce(reserved.Holder)

@@ -28,10 +28,6 @@ func (l *lister) roots() (nodes []*plan.Node) {
 // nameSources finds the names under which outputs know the sources with a position.
 func (l *lister) nameSources(context.Context) (err error) {
 	g, f := l.graph, &l.facts
-	if g.Run == nil && g.OnlyNew() && (len(g.Sinks()) > 1 || g.HasConnector(plan.Sink)) {
-		return fault.Permanentf("a job with a position and several outputs, or a connector, needs version 1.9 of fletch " +
-			"and of all masters")
-	}
 	f.Sources, f.Declared = nil, nil
 	for i := range g.Nodes {
 		if n := &g.Nodes[i]; n.HasPosition() {

@@ -95,7 +95,6 @@ func (l *lister) decideRun(ctx context.Context, record *runs.Snapshot) (_ *check
 	}
 	var terms checkpoint.Terms
 	if d, run := &l.decision, l.graph.Run; record != nil {
-		terms.Recorded = true
 		terms.Fixed = run.ID != "" || run.Finishes || d.Retries
 		terms.Reread = run.ID != "" && !run.Resume && !d.Partial
 		if d.Retries {
@@ -186,7 +185,7 @@ func (l *lister) checkNotMoved(ctx context.Context, record *runs.Record) error {
 // noteFailure records a run with a name whose listing has failed.
 func (l *lister) noteFailure(ctx context.Context) {
 	run := l.graph.Run
-	isNamedTry := run != nil && run.ID != "" && !run.Finishes && l.graph.Repair() == ""
+	isNamedTry := run.ID != "" && !run.Finishes && l.graph.Repair() == ""
 	if !isNamedTry || l.refused || l.ReadOnly {
 		return
 	}

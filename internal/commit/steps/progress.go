@@ -49,9 +49,6 @@ func (l *lister) progress(
 	ctx context.Context, positions []*ledger.Position, splits map[int][]plan.Split,
 ) (_ *plan.Progress, err error) {
 	g, d := l.graph, &l.decision
-	if g.Run == nil {
-		return nil, nil
-	}
 	t := try{Try: d.Try, Updates: d.Updates, Bases: map[int][]byte{}, Supersedes: d.Supersedes}
 	p := &plan.Progress{Staged: d.Staged, Notes: d.Notes}
 	for _, n := range g.CommitOrder() {
@@ -166,9 +163,9 @@ func (l *lister) encodeFiles(positions []*ledger.Position, splits map[int][]plan
 	return files.Encode(encoded)
 }
 
-// DropInputs shrinks a listing by the inputs for the ledger, and returns a warning if it had any. p may be nil.
+// DropInputs shrinks a listing by the inputs for the ledger, and returns a warning if it had any.
 func DropInputs(p *plan.Progress) (warnings []string, _ error) {
-	if p == nil || p.Files == "" {
+	if p.Files == "" {
 		return nil, nil
 	}
 	files, _, err := runs.DecodeFiles(p.Files)

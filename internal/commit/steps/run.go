@@ -37,7 +37,7 @@ type run struct {
 
 func (j *Job) open(ctx context.Context) (r *run, err error) {
 	r = &run{Job: j}
-	if j.Graph.Run == nil || j.Graph.Run.Progress == nil {
+	if j.Graph.Run.Progress == nil {
 		return r, nil
 	}
 	if err := json.Unmarshal([]byte(j.Graph.Run.Progress.State), &r.try); err != nil {
@@ -50,7 +50,7 @@ func (j *Job) open(ctx context.Context) (r *run, err error) {
 // openWithFiles is open for the steps that need what the job reads, which may be large.
 func (j *Job) openWithFiles(ctx context.Context) (*run, error) {
 	r, err := j.open(ctx)
-	if err != nil || j.Graph.Run == nil || j.Graph.Run.Progress == nil {
+	if err != nil || j.Graph.Run.Progress == nil {
 		return r, err
 	}
 	r.files, r.inputs, err = runs.DecodeFiles(j.Graph.Run.Progress.Files)

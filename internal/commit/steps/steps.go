@@ -82,9 +82,7 @@ func (r *run) location(n *plan.Node) plan.Location {
 	to := r.Graph.LocationOf(n)
 	to.Consumes, to.Update = consumed.Rebase(r.Graph.Consumes(), r.Bases[n.ID]), r.Updates[n.ID]
 	to.Inputs = string(r.inputs)
-	if r.Graph.Run != nil {
-		to.Lease = r.Graph.Run.Lease
-	}
+	to.Lease = r.Graph.Run.Lease
 	return to
 }
 
@@ -128,7 +126,7 @@ func (j *Job) Begin(ctx context.Context) error {
 		err = r.record.CheckDistinct(ctx, j.connectorStores())
 	}
 	if err == nil && j.usesCheckpoints() {
-		err = checkpoint.Release(ctx, j.Graph)
+		err = checkpoint.Release(j.Graph)
 	}
 	if err != nil {
 		return err
@@ -168,9 +166,6 @@ func (j *Job) Cleanup(ctx context.Context, succeeded bool, tries outcome.Tries) 
 		}
 	}
 	var errs []error
-	if j.usesCheckpoints() && r.record == nil && !succeeded {
-		errs = append(errs, r.unmark(ctx, tries.Uncommitted))
-	}
 	for _, n := range j.sinks() {
 		if !n.Lasts() {
 			errs = append(errs, r.discard(ctx, n, r.outputID(n)))

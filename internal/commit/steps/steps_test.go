@@ -38,7 +38,7 @@ func TestCommitSaysWhatIsPublished(t *testing.T) {
 		{[]error{leftovers, nil, nil}, "Write: is published, but its temporary files", []error{published, leftovers}},
 	} {
 		tried := 0
-		job := &Job{ID: "job-1", Graph: &plan.Graph{}, Files: func(_ string, n *plan.Node) Sink {
+		job := &Job{ID: "job-1", Graph: &plan.Graph{Run: &plan.RunSpec{}}, Files: func(_ string, n *plan.Node) Sink {
 			return commits{commit: func() error { tried++; return test.errs[n.ID] }}
 		}}
 		for i, path := range []string{"a", "b", "c"} {

@@ -42,7 +42,7 @@ var errTimesDamaged = errors.New("the times of the job's runs can't be read")
 // with another time, the error is a *plan.ResumeError. The job that is then made with the stored time gets a warning,
 // and so does one that may not use the directory.
 func (j *Job) KeepTime(ctx context.Context) (warnings []string, err error) {
-	if run := j.Graph.Run; run == nil || run.TimesDir == "" || run.Finishes {
+	if run := j.Graph.Run; run.TimesDir == "" || run.Finishes {
 		return nil, nil
 	}
 	first, err := j.firstTime(ctx)
