@@ -24,8 +24,8 @@ type Change struct {
 	Key string
 	// Old is the expected value, and New the next one, of up to 128 MiB. An empty value means that the key has none.
 	Old, New []byte
-	// Run identifies the run whose records CommitWith commits, as JOB/NAME. It is empty in Save, and may be empty if
-	// version 1.9 has staged the records.
+	// Run identifies the run whose records CommitWith commits, as JOB/NAME. It is empty in Save, and if the try
+	// that has staged the records has not recorded it.
 	Run string
 	// Redo says which earlier records CommitWith replaces. It is nil in an ordinary run, or if the sink lacks CheckRedo.
 	Redo *Redo

@@ -126,8 +126,8 @@ func (s *repairScript) event(verb string, words []string) error {
 			return os.WriteFile(names[0], []byte("{"), 0o600)
 		}
 		return os.Remove(names[0])
-	case "1.9": // OUTPUT FILE...
-		return s.downgrade(s.path(words[0]), words[1:])
+	case "drop-ledger": // OUTPUT FILE...
+		return s.dropLedger(s.path(words[0]), words[1:])
 	case "enqueue":
 		s.queue = append(s.queue, words...)
 	case "refuse":
@@ -149,8 +149,8 @@ func (s *repairScript) event(verb string, words []string) error {
 	return nil
 }
 
-// downgrade leaves an output as version 1.9 would have, after it has consumed some files.
-func (s *repairScript) downgrade(output string, files []string) error {
+// dropLedger leaves an output that has consumed some files, but has no ledger.
+func (s *repairScript) dropLedger(output string, files []string) error {
 	text, err := os.ReadFile(output + "/_SUCCESS")
 	if err != nil {
 		return err

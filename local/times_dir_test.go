@@ -114,7 +114,7 @@ func TestStampedFirstTriesRace(t *testing.T) {
 	}
 }
 
-// TestStampedRunWithoutStoredTime continues a run of which only the record has the time, as version 1.9 leaves it.
+// TestStampedRunWithoutStoredTime continues a run of which only the record has the time.
 func TestStampedRunWithoutStoredTime(t *testing.T) {
 	s, config := newStamped(t), local.Config{RunID: "first", Checkpoints: t.TempDir()}
 	s.fail(2020, config)

@@ -158,7 +158,7 @@ func TestStalePublisherOfNothing(t *testing.T) {
 	})
 }
 
-// An attempt of 1.8 writes no list for a part without files.
+// A part without files need not have a list.
 func TestEmptyResultWithoutList(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "out")
 	o, err := NewOutput("job-1", at(path))

@@ -50,8 +50,8 @@ func (s stamp) String() string {
 
 // parseStamp parses the result of String. ok is false if text is not a stamp.
 func parseStamp(text string) (s stamp, ok bool) {
-	n, _ := fmt.Sscanf(text, "%x@%x@%x@%x@%x", &s.inode, &s.written, &s.at, &s.end, &s.nanos) //nolint:errcheck // stamps of earlier builds are shorter
-	return s, n >= 3
+	_, err := fmt.Sscanf(text, "%x@%x@%x@%x@%x", &s.inode, &s.written, &s.at, &s.end, &s.nanos)
+	return s, err == nil
 }
 
 // Version returns a text that changes when the content of a listed file does, and is the same in every listing until then. It is empty for

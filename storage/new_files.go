@@ -107,8 +107,8 @@ func (n *newFiles) compareLoad(ctx context.Context, sources []*listedSource) err
 	return err
 }
 
-// continueRivals gives a job the positions that it had under its former name, or in version 1.8. It reports whether
-// there were any.
+// continueRivals gives a job the positions that it had under its former name, or before outputs knew their jobs. It
+// reports whether there were any.
 func (n *newFiles) continueRivals() (continues bool, _ error) {
 	renamed := n.scope.Adopt && !slices.ContainsFunc(n.positions, func(p *ledger.Position) bool { return !p.IsNew })
 	for k, p := range n.positions {

@@ -407,7 +407,7 @@ func TestConsumedFilesTakeNoMemory(t *testing.T) {
 	}
 }
 
-// Version 1.8 stores no roots, so the first job to store one must not make the others lose their files.
+// An output may have consumed files without roots. The first job to store one must not make the others lose their files.
 func TestJobsWithoutRootsShareTheirPosition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		j := newIngest(t, "a")

@@ -326,7 +326,7 @@ func (o *dirOutput) holds(own manifest.Manifest) (bool, error) {
 		return o.isIn(m), err
 	}
 	own.State, own.Consumed = m.State, m.Consumed
-	own.Members = m.Members // an earlier release may have published these parts
+	own.Members = m.Members // they are optional, so they don't identify the commit
 	return bytes.Equal(m.Encode(), own.Encode()), err
 }
 

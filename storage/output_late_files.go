@@ -122,7 +122,7 @@ func (s *staging) findLateFiles(old string) (*merge, error) {
 	return m, err
 }
 
-// guessLinked stands in for the snapshot if version 1.9 has swapped a directory, or if that had just taken the place
+// guessLinked stands in for the snapshot if that is missing, or if the swapped directory had just taken the place
 // of the one that was linked. All files but those in its manifest then count as added.
 func guessLinked(old string, now snapshot) (snapshot, error) {
 	m, err := readManifest(old)
@@ -156,7 +156,7 @@ func (o *dirOutput) resumeAppend() error {
 		return nil
 	}
 	swapped, err := o.staging.swappedOut()
-	unmerged := o.staging.unmerged() // a publisher of version 1.9 moves the directory there itself
+	unmerged := o.staging.unmerged() // a clean-up may have moved the directory there
 	if _, none := vfs.Lstat(unmerged); err != nil || len(swapped) == 0 && isMissing(none) {
 		return err
 	}

@@ -50,7 +50,7 @@ func RegisterManifestOutputs(open func(jobID, path string, loc plan.Location) Ma
 //
 //  1. This one makes its reservation, and then gives up if it finds the staging directory of a job that swaps.
 //  2. That job makes its staging directory, and before the swap gives up if the output has a directory that no part
-//     belongs in, such as that of the reservation. All releases do that.
+//     belongs in, such as that of the reservation.
 //
 // So of two such jobs, at least one notices the other.
 type manifestOutput struct {

@@ -28,7 +28,7 @@ const (
 // marks is what the comment of a staging table says. Only the holder of the table's lock changes them, or acts on them.
 type marks struct {
 	Committed bool      `json:"-"`                // the comment begins with the constant committed
-	Expires   time.Time `json:"expires,omitzero"` // on the server's clock; zero without a lease, as in version 1.8
+	Expires   time.Time `json:"expires,omitzero"` // on the server's clock; zero without a lease
 	Process   string    `json:"process,omitempty"`
 	Decided   bool      `json:"decided,omitempty"`
 }

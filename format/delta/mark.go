@@ -35,7 +35,7 @@ func (s *snapshot) markOf(ctx context.Context, version int64) (string, error) {
 }
 
 // checkMark fails if the version at a position is no longer the commit that was read. It ignores the mark of another
-// version, because Fletch 1.9 advances a position without its mark.
+// version, because a position advances without a new mark if its commit has expired.
 func (s *snapshot) checkMark(ctx context.Context, scan *table.Scan, version int64) error {
 	if !strings.HasPrefix(scan.SinceMark, fmt.Sprint(version, ":")) {
 		return nil

@@ -64,7 +64,7 @@ func (l *lineage) lastRecorded(ctx context.Context, head int64) (version int64, 
 }
 
 // compare walks from the base and the head to their common ancestor. The stored value also counts on all commits after
-// the base, which version 1.9 has made.
+// the base, which have no entry in the ledger.
 func (l *lineage) compare(ctx context.Context, base, head int64) (r tablesink.Restored, _ error) {
 	stored := false // a later ancestor of the head stores a value
 	for was, is := head, head; was != is || was > base; {

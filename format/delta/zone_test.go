@@ -132,18 +132,18 @@ func TestWrittenTimes(t *testing.T) {
 	const zoned, inUTC, inBerlin = "2026-05-01T10:00:00.000000Z", "2026-05-01 10:00:00", "2026-05-01 12:00:00"
 	old := at("2026-04-01 12:00:00")
 	for name, c := range map[string]struct{ log, zone, want, says string }{ // without want, the job fails
-		"no other writer":   {"", "", zoned, ""},
-		"only the option":   {"", berlin, inBerlin, ""},
-		"Spark 3":           {spark3, "", "", ""},
-		"Spark 3 in UTC":    {spark3, "UTC", inUTC, ""},
-		"Spark 4":           {spark4, berlin, zoned, ""},
-		"local values":      {add("a", old), "", "", ""},
-		"evidence":          {add("a", old, fromBerlin), "", "", ""},
-		"overruled":         {add("a", old, fromBerlin), "UTC", inUTC, "does not fit"},
-		"upgraded":          {add("a", old) + add("b", at(zoned)), "", zoned, ""},
-		"delta-rs":          {add("a", at(inUTC+".000000")), "", zoned, ""},
-		"version 1.9":       {add("a", old) + add("fletch-b", at(zoned)), "", "", ""},
-		"version 1.9, zone": {add("a", old) + add("fletch-b", at(zoned)), berlin, inBerlin, ""},
+		"no other writer":      {"", "", zoned, ""},
+		"only the option":      {"", berlin, inBerlin, ""},
+		"Spark 3":              {spark3, "", "", ""},
+		"Spark 3 in UTC":       {spark3, "UTC", inUTC, ""},
+		"Spark 4":              {spark4, berlin, zoned, ""},
+		"local values":         {add("a", old), "", "", ""},
+		"evidence":             {add("a", old, fromBerlin), "", "", ""},
+		"overruled":            {add("a", old, fromBerlin), "UTC", inUTC, "does not fit"},
+		"upgraded":             {add("a", old) + add("b", at(zoned)), "", zoned, ""},
+		"delta-rs":             {add("a", at(inUTC+".000000")), "", zoned, ""},
+		"ours without tags":    {add("a", old) + add("fletch-b", at(zoned)), "", "", ""},
+		"ours with the option": {add("a", old) + add("fletch-b", at(zoned)), berlin, inBerlin, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var options []sink.Option

@@ -166,22 +166,6 @@ func TestGlobsWithoutAnyMatchFail(t *testing.T) {
 	expect(t, dir+"/2", with(fileio.Members("*.csv")))
 }
 
-// Fletch 1.8 matched the stored names, so its jobs must not lose members silently.
-func TestGlobOfStoredNameWarns(t *testing.T) {
-	for stored, warnings := range map[string]int{`in\a.csv`: 1, "\x94l\\a.csv": 1, `in\a.txt`: 0, "\x82.csv": 0} {
-		dir := directory(t, map[string]string{"x": changedZip(t, func(*zip.FileHeader) {}, "top.csv", "1", stored, "2")})
-		job := engine.NewJob("test")
-		textio.Write(described(fileio.Read(job, dir, fileio.Members("*.csv"))), t.TempDir()+"/out")
-		done, err := local.Run(t.Context(), job, local.Config{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if len(done.Warnings) != warnings {
-			t.Errorf("%q: %v", stored, done.Warnings)
-		}
-	}
-}
-
 // In Shift JIS, this is a file at the top. In code page 437, it is one in a directory.
 func TestBackslashThatMayBeHalfOfACharacter(t *testing.T) {
 	dir := directory(t, map[string]string{"x": changedZip(t, func(*zip.FileHeader) {}, "top.csv", "1", "\x95\\.csv", "2")})

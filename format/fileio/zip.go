@@ -111,13 +111,10 @@ func (a *zipArchive) next() (name string, size int64, err error) {
 		a.member, a.unread = a.unread[0], a.unread[1:]
 		// What zip has read from a pipe or a device is stored with that mode, and is content like any other.
 		if m := a.member; m.Mode().IsRegular() || m.UncompressedSize64 > 0 {
-			if name = memberName(&m.FileHeader); name != m.Name && a.members.matchesAny(m.Name) && !a.members.matchesAny(name) {
-				if mayHaveLostCharacter(&m.FileHeader) {
-					return "", 0, fmt.Errorf("the name %.200q is not in UTF-8, so its backslash may be half of a "+
-						"character: write the archive with names in UTF-8, or put **/ before the glob", m.Name)
-				}
-				a.task.Warn("fileio skips zip members whose names match a glob only as they are stored, before they are converted to UTF-8 and " +
-					"backslashes to slashes: to read them, match the converted names, for example with **/ before the glob")
+			name = memberName(&m.FileHeader)
+			if mayHaveLostCharacter(&m.FileHeader) && a.members.matchesAny(m.Name) && !a.members.matchesAny(name) {
+				return "", 0, fmt.Errorf("the name %.200q is not in UTF-8, so its backslash may be half of a "+
+					"character: write the archive with names in UTF-8, or put **/ before the glob", m.Name)
 			}
 			return name, int64(min(m.UncompressedSize64, math.MaxInt64)), nil
 		}

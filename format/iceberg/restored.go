@@ -9,7 +9,7 @@ import (
 	"fletch/format/internal/tablesink"
 )
 
-// noValue is the hash in the summary of a commit without a key. A commit of version 1.9 has no hash at all.
+// noValue is the hash in the summary of a commit without a key.
 const noValue = "none"
 
 // valueHash identifies the text of a state's property.
@@ -63,8 +63,4 @@ func (h *head) Restored(_ context.Context, key string) (r tablesink.Restored, _ 
 		r.Undone = append(r.Undone, tablesink.UnknownSink)
 	}
 	return r, nil
-}
-
-func (s *snapshot) mayStoreValue() bool {
-	return s.Summary.Engine == engineName && s.Summary.Value != noValue
 }

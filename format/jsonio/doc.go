@@ -23,8 +23,10 @@
 // omitempty, omitzero, string and embedded structs. A member that is missing or null leaves the zero value. A field with a fletch tag
 // ignores its json tag.
 //
-// Fletch 1.7 ignored json tags and methods. Its files are still read: a member may have the exact Go name of its field, and a value
-// the form that its structure gives it. docs/reference/json.md lists all differences from encoding/json.
+// Files that were written without regard to tags and methods are read too: a member may have the exact Go name of its
+// field, and a value the form that its structure gives it.
+//
+// docs/reference/json.md lists all differences from encoding/json.
 //
 // # Writing
 //

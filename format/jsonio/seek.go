@@ -32,7 +32,7 @@ type container struct {
 // form is what the beginning of a file says about its records.
 type form struct {
 	// whole means that the file's first range has all records, and that an array which is in no other value holds records.
-	// The planner does not cut such a file, but a sample or an older planner does.
+	// The planner does not cut such a file, but a sample does.
 	whole bool
 	// commas means that they separate the records, so no line is a border. A sample reads the lines that happen to be records.
 	commas bool

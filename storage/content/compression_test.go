@@ -92,7 +92,7 @@ func TestNotText(t *testing.T) {
 		string(tar):                 "tar archive: read its members with fileio.Read",
 		"%PDF-1.7\n":                "fileio.Read",
 		"\xff\xd8\xff\xe0":          "fileio.Read",
-		"GIF89a\x01\x00":            "", // jobs of 1.7 read it as text
+		"GIF89a\x01\x00":            "", // it is read as text
 		"PAR1\x15\x04\x15":          "Parquet",
 		"SQLite format 3\x00":       "SQLite",
 		"ORC\x0a\x00\x12":           "ORC",

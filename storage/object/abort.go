@@ -83,7 +83,7 @@ func (o *output) fence(ctx context.Context, version string) error {
 }
 
 // retractManifest removes the job's manifest if the parts or the list of consumed files that it names were removed. Then the error is errEnded.
-// That happens if a user removes the output while a process stalls, or if a process of a version before 1.9 takes part in a first commit.
+// That happens if a user removes the output while a process stalls.
 func (o *output) retractManifest(ctx context.Context) error {
 	m, version, err := o.readManifest(ctx)
 	if err != nil || m.Job != o.jobID {

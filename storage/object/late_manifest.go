@@ -33,8 +33,7 @@ func (o *output) expectLateManifest(ctx context.Context) error {
 	return o.activate(ctx, tombstone{dir: o.key(""), job: o.jobID, created: time.Now()})
 }
 
-// mayBeNamedLate reports whether an output without a manifest must keep an object. That includes staged records, by
-// which version 1.9 recognises unpublished parts.
+// mayBeNamedLate reports whether an output without a manifest must keep an object.
 func (c *contents) mayBeNamedLate(key string) bool {
 	return slices.ContainsFunc(c.tombstones, func(t tombstone) bool {
 		name := strings.TrimPrefix(key, t.dir)

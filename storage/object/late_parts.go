@@ -22,7 +22,7 @@ import (
 //  3. From then on, readers ignore the job's parts unless the manifest names them, and clean-ups remove them.
 const (
 	// tombstoneName is followed by the Unix time, a dash and the job. It sorts just after the reservation, which
-	// listings do not skip. Version 1.9 leaves it alone.
+	// listings do not skip.
 	tombstoneName = stagingName + manifest.TombstonePrefix
 	// tombstoneTime is far longer than a request can be in flight, or than clocks differ.
 	tombstoneTime = 24 * time.Hour

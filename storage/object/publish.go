@@ -47,11 +47,7 @@ func (o *output) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 	if err != nil {
 		return o.explain(ctx, err)
 	}
-	err = o.publishQuarantine(ctx, m)
-	if err == nil && after == nil {
-		err = o.restoreQuarantine(ctx, m, quarantine)
-	}
-	if err != nil {
+	if err := o.publishQuarantine(ctx, m); err != nil {
 		return fmt.Errorf("output %s %w, but its %s may lack the job's records: %w", o.name, storage.ErrPublished, manifest.QuarantineName, err)
 	}
 	err = o.cleanFrom(ctx, after)

@@ -49,7 +49,7 @@ func (o *output) removedParts(
 	if o.loc.Mode != plan.Append {
 		return removed, nil
 	}
-	for _, name := range m.Removed { // a clean-up by version 1.9 leaves them
+	for _, name := range m.Removed { // they stay if the reservation was removed before its clean-up
 		if _, exists := there.files[name]; exists && name != manifest.QuarantineName {
 			removed[name] = true
 		}

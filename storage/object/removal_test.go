@@ -69,7 +69,7 @@ func TestRemovedPartOutlivesReservation(t *testing.T) {
 	}
 	b.Fail = nil
 	b.wantListed(t, "a")
-	must(t, b.Delete(t.Context(), reservation)) // as a clean-up by version 1.9 does
+	must(t, b.Delete(t.Context(), reservation))
 	storagetest.Run{Job: "b-1-0", Name: "b", Parts: []string{"b"}}.Publish(t, out)
 	b.wantListed(t, "a", "b")
 }

@@ -189,8 +189,7 @@ func TestOtherFormatDuringReserve(t *testing.T) {
 	}
 }
 
-// TestRemovedBeforeManifest removes the parts and the reservation just before the first commit, as an abort by version 1.8 does, which ignores
-// the decision.
+// TestRemovedBeforeManifest removes the parts and the reservation just before the first commit, as a user may do.
 func TestRemovedBeforeManifest(t *testing.T) {
 	b := newBucket()
 	b.Fail = func(method, key string) error {

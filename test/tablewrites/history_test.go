@@ -23,8 +23,7 @@ import (
 	"fletch/storage/object"
 )
 
-// history is a table that named runs fill with new files. It measures the requests to its store and catalog. This
-// file also compiles in version 1.9, for comparison.
+// history is a table that named runs fill with new files. It measures the requests to its store and catalog.
 type history struct {
 	*lake
 	tb             testing.TB

@@ -56,7 +56,7 @@ func TestLedgerSurvivesTheRemovalOfOrphans(t *testing.T) {
 	}
 	h.expectEachFileOnce()
 	if len(h.names("_fletch/")) != 3 || len(h.names("t/data/_fletch/state-")) != 1 {
-		t.Errorf("got %q, want a page, the state that version 1.9 reads, and its copy", h.names("_fletch/"))
+		t.Errorf("got %q, want a page, the state, and its copy", h.names("_fletch/"))
 	}
 }
 

@@ -12,8 +12,8 @@ import (
 	"fletch/internal/plan"
 )
 
-// Choose returns the files whose directories match the conditions of source.InDirectories. The listing has already excluded the
-// others, unless it came from a master that does not support conditions. It is an error if the directories of a file do not decide a
+// Choose returns the files whose directories match the conditions of source.InDirectories. The listing has excluded only
+// those that it could without the types of the columns. It is an error if the directories of a file do not decide a
 // condition. schema is that of the records.
 func Choose(files []plan.FileRange, conditions []where.Condition, schema *arrow.Schema) ([]plan.FileRange, error) {
 	var chosen []plan.FileRange

@@ -303,7 +303,7 @@ func TestDirectoriesOfRecordsWithMethods(t *testing.T) {
 	expectIn(t, written(t, []visit{{}}, sink.By("Country", "State")), []visit{{}})
 	expectIn(t, written(t, []*visit{&visits[0]}, sink.By("year")), []*visit{&visits[0]})
 	expectIn(t, written(t, []interval{{1, 2}}, sink.By("Low")), []interval{{1, 2}})
-	expectIn(t, files(t, "Country=12/State=2/part.json", `{"Year":2026,"Pages":3}`), visits) // as 1.7 wrote it
+	expectIn(t, files(t, "Country=12/State=2/part.json", `{"Year":2026,"Pages":3}`), visits) // in the old form
 	expectIn(t, files(t, "cc=12/year=02026/state=paid/part.json", `{"n":3} { } {"CC":"FR"}`), append(visits, visit{"12", 2026, 2, 1}, visit{"FR", 2026, 2, 1}))
 }
 

@@ -137,7 +137,7 @@ var (
 	// shapes have neither tags nor methods that count.
 	shapes = types(false, 0, int8(0), uint8(0), uint64(0), float32(0), 0.0, "", []byte(nil), time.Time{}, time.Duration(0), decimal.Decimal[decimal.Places2]{},
 		engine.Optional[int]{}, engine.Optional[string]{}, engine.Optional[[]int8]{}, sql.NullString{}, oddly{}, seldom(0), []engine.KV[string, int8]{})
-	// oldTypes are further ones that Fletch 1.7 accepted.
+	// oldTypes are further ones that have an old form.
 	oldTypes = types(level(0), []level{}, id{}, shout(""), cents(0), day{}, point{}, stamp{}, label(0), lenient(0), span{}, json.RawMessage{}, json.Number(""),
 		withEmbeddedValue{}, engine.Optional[level]{}, engine.Optional[span]{})
 	newTypes = append(types(engine.Date(0), netip.Addr{}, new(big.Int), withHidden{}, engine.Optional[*id]{}, engine.Optional[hidden]{}, map[string]any{}), anyType)
@@ -151,7 +151,7 @@ var (
 type typeMaker struct {
 	leaves []reflect.Type
 	names  []string // in tags; nil: there are no tags
-	old    bool     // only what Fletch 1.7 accepted
+	old    bool     // only what has an old form
 }
 
 // record returns a struct. It has a tag, unless there are none.

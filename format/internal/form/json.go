@@ -19,7 +19,7 @@ type jsonForm struct {
 	writing bool
 	natural bool
 	tagged  bool // an enclosing struct has json tags
-	current bool // a value can't have the old form, unless it is under a Go name: see unmarshaler
+	current bool // a value can't have the old form, unless it is under a Go name: see old_forms.go
 	// namesOnly says that no value is read in this form, so no tag is refused.
 	namesOnly bool
 	refused   string // the option in the tag of the current field that Fletch lacks
@@ -101,11 +101,10 @@ func (f jsonForm) MapKey(t reflect.Type) *convert.Conversion {
 func (f jsonForm) Members(t reflect.Type) (members []convert.Member, ok bool) {
 	if f.tagged = f.tagged || isTagged(t) || hasMethods(t); f.tagged {
 		for _, field := range allFields(t) {
-			if field.hidden { // only Fletch 1.7 wrote it
-				field.name, field.options = "("+strings.Join(field.goName, ".")+")", []string{"omitempty"}
-			}
-			if !field.hidden || !f.writing && !field.indirect {
+			if !field.hidden {
 				members = append(members, f.member(t, field))
+			} else if !f.writing && !field.indirect {
+				members = append(members, f.member(t, oldHiddenField(field)))
 			}
 		}
 		return members, true
@@ -122,15 +121,6 @@ func (f jsonForm) Members(t reflect.Type) (members []convert.Member, ok bool) {
 	return members, true
 }
 
-// of returns the form of a record or a field. Fletch 1.7 wrote no pointers and no maps.
-func (f jsonForm) of(t reflect.Type) jsonForm {
-	for t.Name() == "" && (t.Kind() == reflect.Slice || t.Kind() == reflect.Array) {
-		t = t.Elem()
-	}
-	f.current = f.current || t.Kind() == reflect.Pointer || t.Kind() == reflect.Map
-	return f
-}
-
 // hasMethods reports whether a type has a method that encoding/json calls.
 func hasMethods(t reflect.Type) bool {
 	value, text := convert.JSONOf(t), convert.TextOf(t)
@@ -140,13 +130,8 @@ func hasMethods(t reflect.Type) bool {
 // member returns the column of a field of a struct that follows encoding/json.
 func (f jsonForm) member(t reflect.Type, field jsonField) convert.Member {
 	marks := map[string]string{convert.Field: "", convert.ZeroIfAbsent: ""}
-	if goName := strings.Join(field.goName, "\n"); goName != field.name {
-		marks[convert.GoName], f.current = goName, true
-	}
-	for other := range t.Fields() {
-		if jsonTag(other) == "-" && strings.EqualFold(other.Name, field.name) {
-			marks[convert.Ignored] = other.Name
-		}
+	if markOldNames(marks, t, field) {
+		f.current = true
 	}
 	if slices.Contains(field.options, "string") && isQuotable(field.typ, f.writing) {
 		marks[convert.Quoted] = ""

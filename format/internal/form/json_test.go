@@ -18,7 +18,7 @@ import (
 	"fletch/internal/data/convert"
 )
 
-// oldForm is that of Fletch 1.7, which had one for all formats.
+// oldForm writes what old_forms.go reads: it ignores tags and methods.
 var oldForm = columns{}
 
 // writeRows returns a line for each element of a slice.

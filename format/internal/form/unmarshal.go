@@ -8,38 +8,23 @@ import (
 	"unicode/utf8"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/format/internal/jsontext"
 	"fletch/internal/data/convert"
 )
 
-// unmarshaler reads the JSON of a type that has a method for it. It also reads the old form: Fletch 1.7 ignored methods and tags, and wrote
-// such a type by its structure, under the Go name of its field. A text is old only if 1.7 would have written just that for a value, and
-// the old form never admits a value that the method refuses in the same kind of JSON.
+// unmarshaler reads the JSON of a type that has a method for it.
 type unmarshaler struct {
 	typ         reflect.Type
 	value, text convert.Encoding
 	form        jsonForm
-	old         *batch.RowCodec // of a struct whose one field has the type; nil if it has no old form
-	oldPrefix   string          // of old texts that the method may accept without understanding them; empty if there are none
+	oldReader
 }
 
 var errNotString = &json.UnmarshalTypeError{Value: "non-string", Type: reflect.TypeFor[string]()}
 
 func newUnmarshaler(t reflect.Type, f jsonForm) *unmarshaler {
 	u := &unmarshaler{typ: t, value: convert.JSONOf(t), text: convert.TextOf(t), form: f}
-	old, err := batch.RowCodecIn(reflect.StructOf([]reflect.StructField{{Name: "V", Type: t}}), columns{})
-	if err != nil || old.Converts() {
-		return u
-	}
-	u.old = old
-	if t == rawMessageType {
-		u.oldPrefix = `"`
-	} else if _, zero := u.readOld(nil); strings.HasPrefix(zero, "{") {
-		if written, _ := marshal(reflect.New(t)); written != zero {
-			u.oldPrefix, _, _ = strings.Cut(zero, ":")
-		}
-	}
+	u.findOldForm()
 	return u
 }
 

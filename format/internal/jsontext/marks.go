@@ -107,7 +107,7 @@ func (c quotedValues) read(t *Text, at int) (int, error) {
 	inner := Text{Bytes: append(append([]byte(nil), s...), '\n'), Lines: true}
 	_, isRaw := c.column.(*raws)
 	if end, err := inner.Skip(0); err != nil || end != len(s) || !isRaw && s[0] != '"' {
-		return c.column.read(t, at) // as Fletch 1.7 wrote it
+		return c.column.read(t, at) // it is not quoted twice: see old_forms.go
 	}
 	_, err = c.column.read(&inner, 0)
 	return next, err

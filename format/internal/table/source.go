@@ -175,7 +175,7 @@ func (s *tableSource) plan(ctx context.Context, snapshot *Snapshot, scan *Scan) 
 
 func (s *tableSource) open(t *engine.Task, split plan.Split) (engine.Reader, error) {
 	if len(split.Opaque) != 1 {
-		return nil, Errorf("the table was not listed: a job that reads one needs version 1.9 of fletch and of all masters")
+		return nil, Errorf("a split of the table has %d layouts, not one", len(split.Opaque))
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

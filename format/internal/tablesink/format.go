@@ -82,7 +82,7 @@ const (
 type Try struct {
 	ID   int64  `json:"id"`   // random and positive
 	Base string `json:"base"` // a Head.Version
-	// Sequence is the base's NextSequence. It is zero in the records of version 1.9.
+	// Sequence is the base's NextSequence. Zero means that it is not known.
 	Sequence int64 `json:"sequence,omitzero"`
 	// Supersedes is the State.File that is no longer needed if it has landed.
 	Supersedes int64 `json:"supersedes,omitzero"`

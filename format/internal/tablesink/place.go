@@ -22,7 +22,7 @@ const ownDir = "/_fletch"
 // place has the directories with Fletch's own files in a table.
 type place struct {
 	store table.Store
-	side  dirstore.Folder // see Target.Within; version 1.9 knows only this one
+	side  dirstore.Folder // see Target.Within
 	safe  shelter
 }
 
@@ -39,7 +39,7 @@ func (s *sink) place(ctx context.Context) (p place, err error) {
 
 func stateName(id int64) string { return fmt.Sprint("state-", id) }
 
-// readState returns nothing if the file is gone. Users of version 1.9 empty it to reset the state, so the copy
+// readState returns nothing if the file is gone. A user may empty it to reset the state, so the copy
 // replaces only a missing file.
 func (p place) readState(ctx context.Context, id int64) ([]byte, error) {
 	value, err := p.side.Load(ctx, stateName(id))

@@ -12,7 +12,7 @@ import (
 // Statistics describe the values of a column in one file.
 type Statistics struct {
 	Nulls int64 `json:"nulls,omitzero"`
-	// NaNs is set for floats. The receipts of version 1.9 lack it.
+	// NaNs is nil unless the values are floats and were counted.
 	NaNs *int64 `json:"nans,omitzero"`
 	// Min and Max are both nil if there is a NaN, or if the column's Detail allows no bounds.
 	Min table.Value `json:"min,omitzero"`

@@ -123,7 +123,7 @@ func (d *decider) recomputeChanged(source *plan.Node, l *Listing) error {
 }
 
 // changedFiles returns the inputs of the decided try that have another version now, and those that are not listed.
-// Version 1.9 has not recorded them.
+// Both are empty if the record lacks the inputs.
 func (d *decider) changedFiles(l *Listing) (changed, gone []string) {
 	if !d.Partial {
 		return nil, nil

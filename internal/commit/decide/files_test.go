@@ -64,7 +64,7 @@ func TestFilesOfRetry(t *testing.T) {
 		given: given(named, halfLost, lists(2)),
 		stops: "/in/first: these files have changed",
 	}, {
-		name:  "changed and needed, with a record of version 1.9",
+		name:  "changed and needed, with a record that lacks the inputs",
 		given: given(named, halfLost, lists(2), onlyHashes),
 		stops: ": files have changed",
 	}, {

@@ -71,7 +71,7 @@ func (d *decider) isOvertaken(n *plan.Node) bool {
 	switch {
 	case slices.Contains(follows, v.Replacer):
 		return false
-	case v.ReplacerSubmitted == 0: // version 1.9 stores no time
+	case v.ReplacerSubmitted == 0: // it has no entry, and so no time
 		return follows != nil
 	}
 	return v.ReplacerSubmitted > d.own.Submitted

@@ -30,7 +30,7 @@ func writtenAt(began int64) change {
 	}
 }
 
-// replacedWithoutEntry is what a later run of version 1.9 leaves.
+// replacedWithoutEntry is a later run of which only the name is stored.
 func replacedWithoutEntry(w *world) {
 	w.Ledgers[0].Replacer = ledger.Run{Job: "job", Name: "another"}.Label()
 	w.Runs[0].Follows = map[string][]string{w.Runs[0].Sinks[0]: {""}}
@@ -99,7 +99,7 @@ func TestLateRetry(t *testing.T) {
 		want:  "compute",
 		warns: phrases("resumes"),
 	}, {
-		name:  "replaced by version 1.9",
+		name:  "replaced without an entry",
 		given: given(named, writes(plan.Replaces), tried(), replacedWithoutEntry),
 		want:  "skip",
 		warns: phrases("/a stays as it is"),

@@ -126,13 +126,12 @@ func (d *decider) ownKey(source string) string { return jobKey(source, d.graph.J
 func (d *decider) keyIn(v *ledger.View, s Source) (string, error) {
 	_, separate := v.Positions[d.ownKey(s.Name)]
 	owner := ownerOf(v, s.Name)
-	// Jobs have shared the position of a connector in version 1.9.
-	shares := !s.ReadsTable() && slices.Contains(v.Roots, plan.Root{Job: d.graph.Job, Path: plan.ConnectorRoot + s.Name})
 	several := slices.ContainsFunc(v.Roots, func(r plan.Root) bool {
 		return r.Path == plan.ConnectorRoot+jobKey(s.Name, r.Job)
 	})
+	owns := owner == "" || owner == d.graph.Job || d.sharesPosition(v, s)
 	switch {
-	case !separate && (owner == "" || owner == d.graph.Job || shares || d.graph.Adopt && !several):
+	case !separate && (owns || d.graph.Adopt && !several):
 		return s.Name, nil
 	case separate || d.spec.Reread:
 		return d.ownKey(s.Name), nil

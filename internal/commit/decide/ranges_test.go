@@ -128,7 +128,7 @@ func TestSecondJob(t *testing.T) {
 		given: given(table, at(0, "other", "/t", "5 id"), at(0, "job", "/t for job job", "7 id")),
 		want:  "compute, from 7 id, as /t for job job",
 	}, {
-		name:  "connector shared in version 1.9",
+		name:  "position of a connector that jobs share",
 		given: given(queue, at(0, "job", "queue", "3"), at(0, "other", "queue", "5")),
 		want:  "compute, from 5",
 	}, {
@@ -220,11 +220,11 @@ func TestRowsWithoutPosition(t *testing.T) {
 		given: given(table, loaded, writes(plan.Upserts)),
 		want:  "compute, from the start",
 	}, {
-		name:  "full load by version 1.9",
+		name:  "full load without an entry",
 		given: given(table, untracked),
 		stops: "has records, but no position",
 	}, {
-		name:  "full load by version 1.9, adopt",
+		name:  "full load without an entry, adopt",
 		given: given(table, untracked, adopt),
 		want:  "compute, from 9 id",
 		warns: phrases("--adopt skips"),

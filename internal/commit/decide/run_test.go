@@ -99,12 +99,12 @@ func TestNamesakes(t *testing.T) {
 		given: given(named, namesake(0, ledger.Run{Sources: "others", Outputs: []string{"/a", "/c"}})),
 		want:  "compute, compute",
 	}, {
-		name:  "of version 1.9 in one output",
+		name:  "without an entry in one output",
 		given: given(named, namesake(0, ledger.Run{})),
 		want:  "compute, compute",
 		warns: phrases("may get the same rows again"),
 	}, {
-		name:  "of version 1.9 in all outputs",
+		name:  "without an entry in all outputs",
 		given: given(named, namesake(0, ledger.Run{}), namesake(1, ledger.Run{})),
 		stops: "had other arguments",
 	}}, "/a", "/b")

@@ -114,7 +114,7 @@ func (c *chooser) checkUnread(o *Output, names []ledger.Input, known bool) error
 		}
 	}
 	if known && len(readings) == 0 {
-		return c.Refuse("%v has consumed %s in an unknown run, perhaps with version 1.9", o, name)
+		return c.Refuse("%v has consumed %s in an unknown run", o, name)
 	}
 	return nil
 }

@@ -42,8 +42,8 @@ func (t *Target) hasUnknownInputs(o *Output) bool {
 		slices.ContainsFunc(o.History.Readings(t.Command.Job).All, isOfUnknownRun)
 }
 
-// unrecordedPart returns a part of a directory that was appended without an entry, if any. It passes over the parts of
-// version 1.9, which precede all others.
+// unrecordedPart returns a part of a directory that was appended without an entry, if any. It passes over the parts
+// before the first recorded one, which predatesLedger accounts for.
 func unrecordedPart(o *Output) string {
 	recorded := map[string]bool{}
 	for _, e := range o.History.Entries {
@@ -112,8 +112,8 @@ func (c *chooser) chooseAll() error {
 			}
 		}
 		if missing := o.History.Unnamed - c.countUnnamed(o); missing > 0 && c.Damage[o.ID] == nil {
-			why := fmt.Sprintf("the job does not find %s that %v has consumed without recording names, "+
-				"as version 1.9 does (nothing is lost if these were only moved, compacted or rebuilt)",
+			why := fmt.Sprintf("the job does not find %s that %v has consumed without recording names "+
+				"(nothing is lost if these were only moved, compacted or rebuilt)",
 				units.Plural(int(missing), "file"), o)
 			if err := c.Loses(why, "put all input back"); err != nil {
 				return err

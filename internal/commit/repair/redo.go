@@ -107,7 +107,7 @@ func (t *Target) whyUnknown(o *Output) string {
 	case v.Replacer != "" && v.Replacer != t.Command.Label():
 		return "has been replaced since"
 	}
-	return "has no record of the run's files, because version 1.9 wrote them, or they were replaced since"
+	return "has no record of the run's files, because it stored only its name, or they were replaced since"
 }
 
 // checkOrigins checks that the job can read what the run has read, and takes the run's time.

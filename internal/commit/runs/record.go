@@ -41,7 +41,8 @@ func hash(text string) string {
 
 const (
 	format = 1
-	// repairFormat stops version 1.9, which would commit the rows of a repair without removing the old ones.
+	// repairFormat is that of a record with a repair. A reader of format 1 would commit its rows without removing the
+	// old ones.
 	repairFormat = 2
 	maxBytes     = dirstore.MaxBytes
 	// maxRuns is how many runs without a holder or a decision the record keeps.

@@ -245,8 +245,8 @@ func (a *abandoner) gaps(keys []string) (gaps []runs.Gap) {
 	case r.Repair != "":
 		a.note("the outputs that lack the %s keep their earlier rows", r.Repair)
 	case r.Incremental && r.Inputs == nil && r.IsDecided() && changed:
-		a.note("the run's input is not recorded, as with version 1.9, so later runs stop: run the job for each output " +
-			"alone, or rebuild the outputs")
+		a.note("the run's input is not recorded, so later runs stop: run the job for each output alone, " +
+			"or rebuild the outputs")
 		return nil
 	case r.Incremental && !changed:
 		a.note("the run's input counts as new")

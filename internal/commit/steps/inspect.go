@@ -122,8 +122,7 @@ func (in *inspection) readOutputs(ctx context.Context) {
 			in.warn("%s has lost a page of its ledger, so it does not know all its runs", path)
 		}
 		if h != nil && h.Unnamed > 0 {
-			in.warn("%s has consumed %s of unknown runs, such as those of version 1.9",
-				path, units.Plural(int(h.Unnamed), "file"))
+			in.warn("%s has consumed %s of unknown runs", path, units.Plural(int(h.Unnamed), "file"))
 		}
 	}
 }

@@ -32,7 +32,7 @@ type Member struct {
 // JSON is the text of a JSON value. Its column has the mark Raw.
 type JSON string
 
-// The marks are the keys of a column's metadata. The columns of types that Fletch 1.7 accepted have marks only in a Form.
+// The marks are the keys of a column's metadata. A type without conversions has marks only in a Form.
 const (
 	// Raw marks strings that are JSON values.
 	Raw = "fletch.raw"
@@ -48,11 +48,6 @@ const (
 	Embedded = "fletch.embedded"
 	// Quoted marks numbers and bools that are written in quotes.
 	Quoted = "fletch.quoted"
-	// GoName marks a member that Fletch 1.7 wrote under another name. The value has that name, after those of the embedded structs that
-	// enclose it, separated by newlines.
-	GoName = "fletch.go_name"
-	// Ignored marks a member that could be mistaken for a field with the tag json:"-", which Fletch 1.7 wrote. The value is that field's name.
-	Ignored = "fletch.ignored"
 )
 
 // The values of the mark ZeroIfAbsent, besides the empty one.

@@ -12,7 +12,7 @@ import (
 // A list is the header, and then entries in the order of their keys. The manifest has its length and its checksum.
 const (
 	format = 1
-	// spacesFormat has the same layout. Its number stops version 1.9, which would find no key of another Space.
+	// spacesFormat has the same layout. A reader of format 1 would find no key of another Space.
 	spacesFormat = 2
 	header       = "fletch-consumed\x01"
 )

@@ -9,9 +9,9 @@ import (
 	"fletch/internal/files/consumed"
 )
 
-// Some consumed files are known only by the hashes of their names and versions: those of version 1.9, and those that
-// were adopted all at once. And a fingerprint sees through no compression but gzip. In both cases, the only way to
-// recognise a file is to guess its former name.
+// Some consumed files are known only by the hashes of their names and versions: those that no entry
+// names, as when all were adopted at once. And a fingerprint sees through no compression but gzip. In both cases, the
+// only way to recognise a file is to guess its former name.
 
 // guess is a former name that the index has.
 type guess struct {

@@ -11,7 +11,7 @@ type History struct {
 	Entries []*Entry // the oldest first
 	// Incomplete says that a page with present rows is lost.
 	Incomplete bool
-	// Unnamed counts the consumed files that no entry names, such as those of version 1.9.
+	// Unnamed counts the consumed files that no entry names.
 	Unnamed int64
 
 	fates     map[*Entry]Fate

@@ -40,7 +40,7 @@ func (v *View) LoadMarks(isRecorded func(name string) bool) (marks []consumed.En
 // jobs append, because they make other rows.
 func (l *Ledger) findLoads(ctx context.Context, v *View, job string, roots []plan.Root) (err error) {
 	after, known := l.head.Jobs[job].Advanced, l.Manifest.Roots
-	hasRun := slices.ContainsFunc(known, func(r plan.Root) bool { return r.Job == job }) // perhaps with version 1.9
+	hasRun := slices.ContainsFunc(known, func(r plan.Root) bool { return r.Job == job }) // perhaps without an entry
 	first := after == 0 && (!hasRun || l.head.Jobs[job].Restored > 0)
 	isNewTable := func(r plan.Root) bool { return !isOfFiles(r) && !slices.Contains(known, r) }
 	if slices.ContainsFunc(roots, isNewTable) {

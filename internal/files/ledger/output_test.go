@@ -128,7 +128,7 @@ func loaded(files []ledger.Input) (inputs []ledger.Input) {
 	return inputs
 }
 
-// consumeHashes commits as version 1.9 does, without an entry.
+// consumeHashes commits without an entry.
 func (o *output) consumeHashes(files ...ledger.Input) {
 	m := o.open().Manifest
 	change := consumed.Change{Base: consumed.BaseOf(m), Extends: m.Consumed != nil}

@@ -56,7 +56,7 @@ type Store interface {
 // ErrOutdated means that a page is gone because of a later commit. The caller reads the ledger again.
 var ErrOutdated = errors.New("another job has just changed its ledger: run the job again")
 
-// page returns nil if a page is lost or damaged, as after a compaction by version 1.9. Positions don't depend on pages.
+// page returns nil if a page is lost or damaged. Positions don't depend on pages.
 func (l *Ledger) page(ctx context.Context, id string) ([]byte, error) {
 	content, err := l.store.Page(ctx, id)
 	if err != nil || newPage(lastNumber(id), content).ID == id {

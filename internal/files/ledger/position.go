@@ -41,7 +41,7 @@ func (l *Ledger) areApart(a, b string) bool { return slices.Contains(l.head.Apar
 // maxRivals bounds the lookups for each new file after a job's first run.
 const maxRivals = 16
 
-// Position returns that of a job. The jobs that version 1.9 has seen share one, and so does the first job of an output.
+// Position returns that of a job. The first job of an output shares one with the jobs that have a root, but no entry.
 func (l *Ledger) Position(job string) (*Position, error) {
 	p := &Position{ledger: l, job: job}
 	index, err := l.List()

@@ -88,7 +88,7 @@ func (all *Readings) add(e *Entry) {
 			all.name(in, former[i]...)
 		default:
 			r := all.begin(e, in)
-			if in.Was != "" && len(all.ByName[in.Was]) == 0 { // version 1.9 has read the original
+			if in.Was != "" && len(all.ByName[in.Was]) == 0 { // no entry names the original
 				all.name(Input{Name: in.Was}, r)
 			}
 			all.name(in, r)

@@ -43,7 +43,7 @@ func (l *Ledger) restore(ctx context.Context, audit plan.Audit) error {
 			}
 		}
 	}
-	// No entry can put back the files that a rebuild has taken over from version 1.9.
+	// No entry can put back the files that a rebuild has taken over, if only the index had them.
 	isUnknown := func(e *Entry) bool { return e.Unlisted || e.Repair == plan.Rebuild && l.head.Opaque }
 	if len(undone) < len(audit.Undone) || slices.ContainsFunc(undone, isUnknown) {
 		l.head.Ahead = l.head.Number + 1

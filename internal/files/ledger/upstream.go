@@ -186,8 +186,7 @@ func (p *Position) revived(h *History, readings *Readings, u *Upstream) (entries
 	return entries
 }
 
-// staleInIndex returns the repairs that have replaced parts which only the index has, such as those that version 1.9 has
-// read.
+// staleInIndex returns the repairs that have replaced parts which only the index has.
 func (p *Position) staleInIndex(h *History, u *Upstream) (repairs []*Entry, _ error) {
 	unnamed := maps.Clone(u.writers)
 	for _, e := range h.Entries {

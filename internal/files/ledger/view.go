@@ -26,7 +26,7 @@ type View struct {
 	Submitted int64
 	// ReplacerSubmitted is the time of the manifest's Replacer, or 0 if that has no entry.
 	ReplacerSubmitted int64
-	// Namesakes are the runs with the same name and other arguments. One that version 1.9 has committed is zero.
+	// Namesakes are the runs with the same name and other arguments. One without an entry is zero.
 	Namesakes []Entry
 	// Loads are the full loads that an incremental run may repeat, the latest first.
 	Loads []*Entry
@@ -75,9 +75,7 @@ func (l *Ledger) isUntracked(r Run) bool {
 	if l.Occupied || len(m.Parts) > 0 {
 		return m.Consumed == nil && (l.head.Loaded == 0 || l.head.Rows != m.Rows)
 	}
-	// Version 1.9 stores only the name of a full load.
-	unrecorded := l.head.Jobs[r.Job].Latest == "" && slices.ContainsFunc(m.Runs, r.OwnsLabel)
-	return unrecorded && len(m.Roots) == 0 && m.Job == "" && l.contents != plan.NoRecords
+	return l.hasLoadWithoutEntry(r)
 }
 
 func (l *Ledger) findNamesakes(ctx context.Context, v *View, r Run) error {

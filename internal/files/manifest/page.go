@@ -2,8 +2,7 @@ package manifest
 
 import "strings"
 
-// A page of the ledger has the name of a Hadoop checksum. Version 1.9 keeps such a file when it appends, and lets it be
-// replaced. It would remove a file with any other hidden name, or refuse the output.
+// A page of the ledger has the name of a Hadoop checksum.
 const pagePrefix, pageSuffix = ".part-ledger-", ".crc"
 
 // PageName returns the name of a page of the ledger in a directory.
@@ -14,8 +13,7 @@ func IsPage(name string) bool {
 	return strings.HasPrefix(name, pagePrefix) && strings.HasSuffix(name, pageSuffix) && !strings.Contains(name, "/")
 }
 
-// The ledger's head and the IDs of its pages are among the positions, because version 1.9 drops fields that it does not
-// know, but keeps positions.
+// The ledger's head and the IDs of its pages are stored among the positions.
 const (
 	LedgerKey = "fletch.ledger"
 	PagesKey  = "fletch.ledger.pages"

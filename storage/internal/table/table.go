@@ -2,8 +2,9 @@
 // files are live, that is, hold the table's current rows. Other files hold deleted, outdated or uncommitted rows. A Checker accepts an input in a
 // table only if the table's JSON metadata proves that the input's files are exactly the live ones that its pattern names.
 //
-// The package reads no Parquet or Avro, and never chooses rows: format/delta and format/iceberg do. It runs on files that anybody may have
-// written, so it limits all that it lists and parses. It reaches files through a Tree.
+// The package reads no Parquet or Avro, and never chooses rows: format/delta and format/iceberg do. It can't use
+// their parsers, because every job links it, and they need Parquet, Avro and HTTP. It runs on files that anybody may
+// have written, so it limits all that it lists and parses. It reaches files through a Tree.
 package table
 
 import (

@@ -59,10 +59,10 @@ func (s *Store) agreeOnAge(ctx context.Context) error {
 // isExpired reports whether no job wants a result of some time any more.
 func (s *Store) isExpired(unixNanos int64) bool { return time.Unix(0, unixNanos).Before(s.expiry) }
 
-// mayBeExpired tells by its name whether a segment is worth reading to find out. Version 1.8 has written random numbers in place of the time.
+// mayBeExpired tells by its name whether a segment is worth reading to find out.
 func (s *Store) mayBeExpired(p segment) bool {
 	newest := time.Unix(int64(p.id>>32), 0)
-	return !s.expiry.IsZero() && (newest.Before(s.expiry) || time.Until(newest) > 24*time.Hour)
+	return !s.expiry.IsZero() && (newest.Before(s.expiry) || isRandom(newest))
 }
 
 // expire deletes a segment if all its rows have expired, and reports whether it is gone.

@@ -102,7 +102,7 @@ func TestExpiryByJobsTimeAndClock(t *testing.T) {
 	}
 }
 
-// TestExpiryOfRandomIDs has segments with the names that version 1.8 gives them.
+// TestExpiryOfRandomIDs has segments with random numbers in place of their times.
 func TestExpiryOfRandomIDs(t *testing.T) {
 	onClock(t, func(t *testing.T, root string) {
 		s := openAged(t, root, day)

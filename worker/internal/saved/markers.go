@@ -48,7 +48,7 @@ func (s *Store) Mark(ctx context.Context, kind string, digests ...uint64) error 
 	return nil
 }
 
-// Marked returns the digests that have markers of a kind. The directories of version 1.8 have none. Unlike the other methods, it may be
+// Marked returns the digests that have markers of a kind. Unlike the other methods, it may be
 // called concurrently with them.
 func (s *Store) Marked(ctx context.Context, kind string) (digests []uint64, _ error) {
 	markers, err := s.markers(ctx, kind)

@@ -63,7 +63,7 @@ func (r *run) addDetails(out *report.Run, moves moves) {
 	if slices.ContainsFunc(r.entries(), func(e *ledger.Entry) bool { return e.Unlisted }) {
 		out.Notes = append(out.Notes, "it has read too many files for a cluster to record their names")
 	} else if r.submitted == 0 {
-		out.Notes = append(out.Notes, "only its name is stored: version 1.9 has written it, or its outputs were replaced")
+		out.Notes = append(out.Notes, "only its name is stored: it has no entry in the ledger, or its outputs were replaced")
 	}
 }
 
@@ -80,7 +80,7 @@ func StagedInputs(r *runs.Run) []ledger.Input {
 	if !r.IsPending() {
 		return nil
 	}
-	inputs, _ := ledger.DecodeInputs(r.Inputs) //nolint:errcheck // version 1.9 has not recorded them
+	inputs, _ := ledger.DecodeInputs(r.Inputs) //nolint:errcheck // a record may lack them
 	return inputs
 }
 

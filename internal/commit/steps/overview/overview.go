@@ -86,7 +86,7 @@ func (m *merger) run(job, id string, submitted int64) *run {
 	return r
 }
 
-// addLabels adds the names of runs, which is all that version 1.9 stores, and all that a replaced directory keeps.
+// addLabels adds the names of runs, which is all that is known of a run without an entry, as in a replaced directory.
 func (m *merger) addLabels(output int) {
 	state := &m.Outputs[output].State
 	replacer := slices.Index(state.Runs, state.Replacer)

@@ -1,4 +1,5 @@
-// Version 1.7 ignored json tags, so the files that it wrote have the Go names of fields.
+// Version 1.7 ignored json tags, so the files that it wrote have the Go names of fields, and no quotes for the option
+// string.
 
 package jsontext
 

@@ -1,4 +1,5 @@
-// Version 1.7 ignored JSON methods, so the files that it wrote have such values by the structure of their types.
+// Version 1.7 ignored json tags and methods. So the files that it wrote have the Go names of fields, and values by the
+// structure of their types.
 
 package form
 
@@ -11,8 +12,64 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
+	"fletch/engine/batch"
 	"fletch/format/internal/jsontext"
+	"fletch/internal/data/convert"
 )
+
+// of returns the form of a record or a field. No old form has pointers or maps.
+func (f jsonForm) of(t reflect.Type) jsonForm {
+	for t.Name() == "" && (t.Kind() == reflect.Slice || t.Kind() == reflect.Array) {
+		t = t.Elem()
+	}
+	f.current = f.current || t.Kind() == reflect.Pointer || t.Kind() == reflect.Map
+	return f
+}
+
+// oldHiddenField makes a field readable that encoding/json hides, under a name that no other member has.
+func oldHiddenField(field jsonField) jsonField {
+	field.name = "(" + strings.Join(field.goName, ".") + ")"
+	field.options = []string{"omitempty"}
+	return field
+}
+
+// markOldNames adds the marks of a field of the struct t, and reports whether the field had another name.
+func markOldNames(marks map[string]string, t reflect.Type, field jsonField) (renamed bool) {
+	for other := range t.Fields() {
+		if jsonTag(other) == "-" && strings.EqualFold(other.Name, field.name) {
+			marks[convert.Ignored] = other.Name
+		}
+	}
+	goName := strings.Join(field.goName, "\n")
+	if goName == field.name {
+		return false
+	}
+	marks[convert.GoName] = goName
+	return true
+}
+
+// oldReader is how an unmarshaler reads a type by its structure. A text is old only if 1.7 would have written just that
+// for a value, and the old form never admits a value that the method refuses in the same kind of JSON.
+type oldReader struct {
+	old *batch.RowCodec // of a struct whose one field has the type; nil if it has no old form
+	// oldPrefix begins the old texts that the method may accept without understanding them, if there are any.
+	oldPrefix string
+}
+
+func (u *unmarshaler) findOldForm() {
+	old, err := batch.RowCodecIn(reflect.StructOf([]reflect.StructField{{Name: "V", Type: u.typ}}), columns{})
+	if err != nil || old.Converts() {
+		return
+	}
+	u.old = old
+	if u.typ == rawMessageType {
+		u.oldPrefix = `"`
+	} else if _, zero := u.readOld(nil); strings.HasPrefix(zero, "{") {
+		if written, _ := marshal(reflect.New(u.typ)); written != zero {
+			u.oldPrefix, _, _ = strings.Cut(zero, ":")
+		}
+	}
+}
 
 // read is unmarshal, unless the text has the old form.
 func (u *unmarshaler) read(text string, underGoName bool, to reflect.Value) error {
