@@ -7,10 +7,9 @@
 // fixtures of a release. They don't change afterwards: if a test fails, users can't upgrade safely.
 //
 // For that, the tests must compile with each release. What older ones lack goes into a file like since_1_9_test.go,
-// and jobs get their settings from environment variables.
+// and jobs get their settings from environment variables. Versions 1.0 and 1.7 stored only outputs, and lack too much
+// for that. Their fixtures are written by the programs in testdata/VERSION/record.
 //
 // Stored state has hashes of paths and URLs, so the jobs use names that are the same on every machine. Input files on a
 // disk and processes have no such name, so tests have to edit those: see relocate and reserveFor.
-//
-// The fixtures are listed in docs/format/README.md.
 package stored

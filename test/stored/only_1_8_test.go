@@ -90,13 +90,13 @@ const reservationKey = "out/_temporary/fletch"
 func TestReservationOf18(t *testing.T) {
 	p := objectsTo("store")
 	p.reserved().Test(t, func(t *testing.T) {
-		reserveFor(t, ownStartTime(t))
+		reserveFor(t, reservationKey, ownStartTime(t))
 		p.wantNoCommit(t, func() { p.command("day-2").fail(t, "is writing") })
 		if objects(t)[reservationKey] == nil {
 			t.Fatal("the reservation of a living process is gone")
 		}
 
-		reserveFor(t, "1") // an earlier process with the same number
+		reserveFor(t, reservationKey, "1") // an earlier process with the same number
 		p.finishReserved(t)
 	})
 }
@@ -108,17 +108,17 @@ func (p pipeline) finishReserved(t *testing.T) {
 	wantNothingStaged(t)
 }
 
-// reserveFor makes the reservation name a process on this machine, with the test's number and a start time. It uses no
+// reserveFor makes a reservation name a process on this machine, with the test's number and a start time. It uses no
 // code of Fletch, which would hide a change of the format.
-func reserveFor(t *testing.T, startTime string) {
-	text := objects(t)[reservationKey]
+func reserveFor(t *testing.T, key, startTime string) {
+	text := objects(t)[key]
 	var reservation struct{ Process string }
 	must(t, json.Unmarshal(text, &reservation))
 	boot := strings.TrimSpace(fileContent("/proc/sys/kernel/random/boot_id")(t))
 	namespace, err := os.Readlink("/proc/self/ns/pid")
 	must(t, err)
 	process := fmt.Appendf(nil, "%d %s %s/%s host", os.Getpid(), startTime, boot, namespace)
-	putObject(t, reservationKey, replace(t, text, []byte(reservation.Process), process))
+	putObject(t, key, replace(t, text, []byte(reservation.Process), process))
 }
 
 // ownStartTime returns field 22 of /proc/self/stat. The second field is a name in parentheses, which may have spaces.

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Writes the fixtures that testdata/VERSION lacks: copies these tests into the sources of a release, and runs them there
 # with -record. So the release also has to continue its own fixtures. It needs PostgreSQL, and a clone with its history.
+# The tests don't compile with the releases before 1.8, so these run the program testdata/VERSION/record instead.
 #
 #   test/stored/record.sh 1.10 436aba26
 #   test/stored/record.sh 1.10 436aba26 -run TestFinishedRuns/objects-to-store   # only this fixture
@@ -21,6 +22,26 @@ sources=$(mktemp -d)
 trap 'rm -rf "$sources"' EXIT
 git -C ../.. archive "$commit" | tar -x -C "$sources" --exclude=test/stored
 tests=$sources/test/stored
+
+if predates 1.8; then
+	mkdir "$tests"
+	cp "testdata/$version/record/main.go" "$tests"
+	sed 's/^package stored/package main/' order_test.go >"$tests/order.go"
+	if ! predates 1.7; then
+		sed 's/^package stored/package main/; /object.Limits/d' bucket_test.go >"$tests/bucket.go"
+	fi
+	go build -C "$tests" -o record .
+	for name in formats formats-killed; do
+		archive=testdata/$version/$name.tar.gz
+		if [[ ! -e $archive ]]; then
+			mkdir "$sources/$name"
+			TMPDIR=$sources env -C "$sources/$name" "$tests/record" "$name" || [[ $name == *-killed && $? == 137 ]]
+			tar -C "$sources/$name" --hard-dereference --owner=0 --group=0 -czf "$archive" .
+		fi
+	done
+	exit
+fi
+
 cp -r . "$tests"
 
 for file in since_*_test.go; do
