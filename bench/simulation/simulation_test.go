@@ -18,7 +18,9 @@ func TestRun(t *testing.T) {
 		keyed := func(n int64) engine.Dataset[engine.KV[int64, int64]] {
 			return engine.Map(engine.Range(job, 0, n), func(i int64) engine.KV[int64, int64] { return engine.Pair(i, i) })
 		}
-		matched := engine.SemiJoin(keyed(4_000_000), keyed(1000))
+		matched := engine.SemiJoinOn(keyed(4_000_000), keyed(1000), func(l, r *engine.KV[int64, int64]) engine.Match {
+			return engine.Equal(&l.Key, &r.Key)
+		})
 		csvio.Write(engine.Count(engine.Map(matched, func(engine.KV[int64, int64]) string { return "matches" })), out)
 		r, err := Run(t.Context(), job, cores, t.TempDir())
 		if err != nil {

@@ -8,29 +8,21 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"golang.org/x/sync/errgroup"
-
 	"fletch/bench/contest"
 	"fletch/bench/report"
 )
 
-// The last release without ledgers.
-const (
-	release19       = "Fletch 1.9"
-	release19Commit = "d64a6445"
-)
-
-// ledgerCost times one more run of the example ingest after a long history, with this version and with 1.9.
+// ledgerCost times one more run of the example ingest after a long history.
 func ledgerCost(ctx context.Context, c Config) (rows []report.Row, _ error) {
-	if err := errors.Join(build(ctx, c, c.Repository, "./examples/ingest"), buildIngest19(ctx, c)); err != nil {
+	if err := build(ctx, c, c.Repository, "./examples/ingest"); err != nil {
 		return nil, err
 	}
 	for _, h := range []history{
-		{runs: c.scaled(2999), filesPerRun: arrivals, bound: 1.2},
-		{runs: 10, filesPerRun: c.scaled(100_000), bound: 1},
+		{runs: c.scaled(2999), filesPerRun: arrivals},
+		{runs: 10, filesPerRun: c.scaled(100_000)},
 	} {
 		h.dir = filepath.Join(c.data(), fmt.Sprintf("ledger-%dx%d", h.runs, h.filesPerRun))
-		h.programs = []string{c.bin("ingest-1.9"), c.bin("ingest")}
+		h.program = c.bin("ingest")
 		measured, err := h.measure(ctx, c)
 		if err != nil {
 			return nil, err
@@ -40,35 +32,15 @@ func ledgerCost(ctx context.Context, c Config) (rows []report.Row, _ error) {
 	return rows, nil
 }
 
-func buildIngest19(ctx context.Context, c Config) (err error) {
-	program, err := filepath.Abs(c.bin("ingest-1.9"))
-	if err != nil {
-		return err
-	}
-	source, err := os.MkdirTemp("", "fletch-1.9-")
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(source)) }()
-	extract := exec.CommandContext(ctx, "sh", "-c", `git archive "$0" | tar -x -C "$1"`, release19Commit, source)
-	extract.Dir = c.Repository
-	if out, err := extract.CombinedOutput(); err != nil {
-		return fmt.Errorf("extract commit %s, which a shallow clone lacks: %w\n%s", release19Commit, err, out)
-	}
-	_, err = goRun(ctx, source, "build", "-o", program, "./examples/ingest")
-	return err
-}
-
-// history is a series of named runs over one input. Each program has written an output of its own.
+// history is a series of named runs over one input, into one output.
 type history struct {
 	runs, filesPerRun int64
-	bound             float64 // of the ratio of the times
 	dir               string
-	programs          []string
+	program           string
 }
 
-func (h history) input() string                { return filepath.Join(h.dir, "in") }
-func (h history) output(program string) string { return filepath.Join(h.dir, filepath.Base(program)) }
+func (h history) input() string  { return filepath.Join(h.dir, "in") }
+func (h history) output() string { return filepath.Join(h.dir, "ingest") }
 
 func (h history) measure(ctx context.Context, c Config) ([]report.Row, error) {
 	files := h.runs * h.filesPerRun
@@ -78,22 +50,14 @@ func (h history) measure(ctx context.Context, c Config) ([]report.Row, error) {
 		return nil, err
 	}
 	var uncopied error
-	contestant := func(name, program string) contest.Contestant {
-		args := func(output string) []string {
-			link := exec.CommandContext(ctx, "cp", "-al", h.output(program), output)
-			uncopied = errors.Join(uncopied, link.Run()) // before the clock starts
-			return inputOutput(h.input())(output)
-		}
-		return contest.Contestant{Name: name, Program: program, Args: args, Env: []string{"FLETCH_RUN_ID=last"}}
+	args := func(output string) []string {
+		link := exec.CommandContext(ctx, "cp", "-al", h.output(), output)
+		uncopied = errors.Join(uncopied, link.Run()) // before the clock starts
+		return inputOutput(h.input())(output)
 	}
-	judge := arrivalsJudge{before: int(files)}
-	rows, err := run(ctx, c, name, 0, judge, contestant(release19, h.programs[0]), contestant(fletch, h.programs[1]))
-	if err = errors.Join(uncopied, err); err != nil {
-		return nil, err
-	}
-	ratio := rows[1].Seconds / rows[0].Seconds
-	rows[1].Targets = []report.Target{report.AtMost("time of "+release19, ratio, h.bound, "times")}
-	return rows, nil
+	last := contest.Contestant{Name: fletch, Program: h.program, Args: args, Env: []string{"FLETCH_RUN_ID=last"}}
+	rows, err := run(ctx, c, name, 0, arrivalsJudge{before: int(files)}, last)
+	return rows, errors.Join(uncopied, err)
 }
 
 // prepare plays the runs, and adds new files. That takes long, so its result stays with the other data.
@@ -109,11 +73,7 @@ func (h history) prepare(ctx context.Context) error {
 		if err := h.arrive(n*h.filesPerRun, h.filesPerRun); err != nil {
 			return err
 		}
-		var both errgroup.Group
-		for _, program := range h.programs {
-			both.Go(func() error { return h.run(ctx, program, n) })
-		}
-		if err := both.Wait(); err != nil {
+		if err := h.run(ctx, n); err != nil {
 			return err
 		}
 	}
@@ -132,8 +92,8 @@ func (h history) arrive(first, files int64) (err error) {
 	return err
 }
 
-func (h history) run(ctx context.Context, program string, n int64) error {
-	cmd := exec.CommandContext(ctx, program, inputOutput(h.input())(h.output(program))...)
+func (h history) run(ctx context.Context, n int64) error {
+	cmd := exec.CommandContext(ctx, h.program, inputOutput(h.input())(h.output())...)
 	cmd.Env = append(os.Environ(), fmt.Sprint("FLETCH_RUN_ID=night-", n))
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("%s: %w\n%s", cmd, err, out)

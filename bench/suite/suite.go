@@ -116,7 +116,7 @@ var benchmarks = map[string]benchmark{
 	"types":            {"a million structs of a Go service sorted from JSON to JSON, against a program with encoding/json", goTypes},
 	"calls":            {"the example enrich against a pool of goroutines, at 100 and 10,000 calls in flight; on a cluster at a rate limit", calls},
 	"embed":            {"the example embed against its Python code on all cores; downloads the model", embeddings},
-	"ledger":           {"an incremental run after 2,999 others, and after a million files, against version 1.9", ledgerCost},
+	"ledger":           {"an incremental run after 2,999 others, and after a million files", ledgerCost},
 	"new-files":        {"ten new files beside a million consumed ones in one directory, against a listing by find", newFiles},
 	"postgres":         {"a table of PostgreSQL to CSV and back, against psql", postgres},
 	"terasort-cluster": {"the sort of terasort on a local cluster against one process", clusterTeraSort},

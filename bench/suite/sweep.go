@@ -15,7 +15,8 @@ import (
 
 // sweepOperators are the operators of jobs/sweep: all that hold data and can spill it.
 var sweepOperators = []string{
-	"Distinct", "Unordered", "Sum", "Reduce", "Aggregate", "GroupByKey", "CoGroup", "SortBy", "TopN", "Join", "SemiJoin", "lookup", "sink.By",
+	"Distinct", "Unordered", "Sum", "Reduce", "Fold", "GroupByKey", "CoGroup", "SortBy", "TopN",
+	"JoinOn", "SemiJoinOn", "lookup", "sink.By",
 }
 
 // sweepMemories begin with the ample one.

@@ -14,7 +14,6 @@ var tpchWorkload = workload{
 	floats: []string{"avg_qty", "avg_price", "avg_disc", "mkt_share", "promo_revenue", "avg_yearly"},
 	jobs: []queryJob{
 		{name: fletch, command: "./jobs/tpch", mean: map[string]float64{duckdb: 1, polars: 1.15}, worst: 2},
-		{name: fletch + " 1.7 operators", command: "./jobs/tpch17", mean: map[string]float64{duckdb: 1.5}},
 	},
 }
 

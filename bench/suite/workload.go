@@ -60,14 +60,6 @@ func (j queryJob) entrant(c Config, db database) entrant {
 	return entrant{name: j.name, module: c.Module, command: j.command, args: inputOutput(db.dir, j.flags...)}
 }
 
-// withAndWithoutNewOperators returns a job that has the flag --released twice, with the targets for ClickBench and TPC-DS.
-func withAndWithoutNewOperators(command string) []queryJob {
-	return []queryJob{
-		{name: fletch, command: command, mean: map[string]float64{duckdb: 0.8, polars: 1.25}, worst: 1.5},
-		{name: fletch + " 1.8 operators", command: command, flags: []string{"--released"}, mean: map[string]float64{duckdb: 1}, worst: 2.5},
-	}
-}
-
 // againstPeers lets the peers and Fletch's jobs answer the queries.
 func (w workload) againstPeers(ctx context.Context, c Config) ([]report.Row, error) {
 	db, err := newDatabase(ctx, c, w, 1)

@@ -3,6 +3,7 @@ package main
 
 import (
 	"fletch/engine"
+	"fletch/engine/agg"
 	"fletch/format/csvio"
 	"fletch/local"
 )
@@ -36,7 +37,9 @@ func Job(args []string) (*engine.Job, error) {
 		func(a, b visits) visits { return visits{a.Orders + b.Orders, max(a.LastDay, b.LastDay)} })
 	byProduct := engine.Reduce(engine.Map(all, func(o order) engine.KV[int64, sales] { return engine.Pair(o.Product, sales{o.Amount, 1}) }),
 		func(a, b sales) sales { return sales{a.Amount + b.Amount, a.Orders + b.Orders} })
-	byDay := engine.Sum(engine.Map(all, func(o order) engine.KV[int64, float64] { return engine.Pair(o.Day, o.Amount) }))
+	byDay := engine.Summarize(all, func(o *order, day *engine.KV[int64, float64]) agg.Columns {
+		return agg.Columns{agg.Key(&day.Key, &o.Day), agg.Sum(&day.Value, &o.Amount)}
+	})
 	byShop := engine.Count(engine.Map(all, func(o order) int32 { return o.Shop }))
 	byCountry := engine.Count(engine.Map(all, func(o order) string { return o.Country }))
 	byPlace := engine.Count(engine.Map(all, func(o order) place { return place{o.Country, o.Channel} }))
@@ -53,11 +56,12 @@ func Job(args []string) (*engine.Job, error) {
 
 // scale joins orders with their groups, and divides each amount by a figure of its group.
 func scale[K, G any](all engine.Dataset[order], key func(order) K, groups engine.Dataset[engine.KV[K, G]], figure func(G) float64) engine.Dataset[order] {
-	return engine.Map(engine.Join(engine.KeyBy(all, key), groups), func(j engine.KV[K, engine.Joined[order, G]]) order {
-		o := j.Value.Left
-		o.Amount /= figure(j.Value.Right)
-		return o
-	})
+	return engine.JoinOn(engine.KeyBy(all, key), groups,
+		func(o *engine.KV[K, order], g *engine.KV[K, G]) engine.Match { return engine.Equal(&o.Key, &g.Key) },
+		func(o engine.KV[K, order], g engine.KV[K, G]) order {
+			o.Value.Amount /= figure(g.Value)
+			return o.Value
+		})
 }
 
 func main() { local.Main(Job) }

@@ -18,7 +18,6 @@ var queries = []func(t table, output string){
 func Job(args []string) (*engine.Job, error) {
 	flags := flag.NewFlagSet("clickbench", flag.ContinueOnError)
 	query := flags.Int("query", 0, "number of the query: 0 to 42")
-	released := flags.Bool("released", false, "use only the operators of release 1.8")
 	input := flags.String("input", "", "directory with the file hits.parquet")
 	output := flags.String("output", "", "directory for the answer")
 	if err := flags.Parse(args); err != nil {
@@ -28,7 +27,7 @@ func Job(args []string) (*engine.Job, error) {
 		return nil, fmt.Errorf("there is no query %d: choose 0 to %d", *query, len(queries)-1)
 	}
 	job := engine.NewJob("clickbench")
-	queries[*query](table{job, *input, *released}, *output)
+	queries[*query](table{job, *input}, *output)
 	return job, nil
 }
 

@@ -10,10 +10,6 @@ import (
 
 // q0 counts the hits.
 func q0(t table, output string) {
-	if t.released { // a record needed a column
-		csvio.Write(count(read[advert](t)), output)
-		return
-	}
 	csvio.Write(count(read[struct{}](t)), output)
 }
 

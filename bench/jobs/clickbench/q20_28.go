@@ -11,7 +11,7 @@ import (
 
 // q20 counts the URLs that contain a word.
 func q20(t table, output string) {
-	csvio.Write(count(containing(t, "URL", func(h page) string { return h.URL }, "google")), output)
+	csvio.Write(count(containing[page](t, "URL", "google")), output)
 }
 
 // q21 finds the search phrases that lead to such URLs.
@@ -21,7 +21,7 @@ func q21(t table, output string) {
 		Phrase, URL string
 		Hits        int64
 	}
-	hits := containing(t, "URL", func(h hit) string { return h.URL }, "google", filled("SearchPhrase"))
+	hits := containing[hit](t, "URL", "google", filled("SearchPhrase"))
 	results := engine.Summarize(hits, func(h *hit, r *result) agg.Columns {
 		return agg.Columns{agg.Key(&r.Phrase, &h.SearchPhrase), agg.Min(&r.URL, &h.URL), agg.Count(&r.Hits)}
 	})
@@ -38,7 +38,7 @@ func q22(t table, output string) {
 		Phrase, URL, Title string
 		Hits, Users        int64
 	}
-	hits := containing(t, "Title", func(h hit) string { return h.Title }, "Google", filled("SearchPhrase"))
+	hits := containing[hit](t, "Title", "Google", filled("SearchPhrase"))
 	hits = engine.Filter(hits, func(h hit) bool { return !strings.Contains(h.URL, ".google.") })
 	results := engine.Summarize(hits, func(h *hit, r *result) agg.Columns {
 		return agg.Columns{agg.Key(&r.Phrase, &h.SearchPhrase), agg.Min(&r.URL, &h.URL), agg.Min(&r.Title, &h.Title),
@@ -68,7 +68,7 @@ func q23(t table, output string) {
 		AdvEngineID                                            int16
 		IsRefresh, IsLink, IsDownload, DontCountHits           int16
 	}
-	hits := containing(t, "URL", func(h hit) string { return h.URL }, "google")
+	hits := containing[hit](t, "URL", "google")
 	csvio.Write(engine.TopN(hits, 10, engine.Asc(func(h hit) time.Time { return h.EventTime }), engine.Asc(func(h hit) int64 { return h.WatchID })), output)
 }
 

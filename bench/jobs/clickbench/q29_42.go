@@ -115,7 +115,7 @@ func q37(t table, output string) {
 
 // q38 ranks the site's links.
 func q38(t table, output string) {
-	csvio.Write(mostFrequentAfter(t, read[page](t, views(1, 31), where("IsLink", "!=", 0), where("IsDownload", "=", 0)), 1000), output)
+	csvio.Write(mostFrequentAfter(read[page](t, views(1, 31), where("IsLink", "!=", 0), where("IsDownload", "=", 0)), 1000), output)
 }
 
 // q39 ranks the site's pairs of an origin and a URL.
@@ -130,7 +130,7 @@ func q39(t table, output string) {
 		}
 		return h
 	})
-	csvio.Write(mostFrequentAfter(t, hits, 1000), output)
+	csvio.Write(mostFrequentAfter(hits, 1000), output)
 }
 
 // q40 ranks the pages that one page leads to, by day.
@@ -140,18 +140,18 @@ func q40(t table, output string) {
 		EventDate engine.Date
 	}
 	hits := read[hit](t, views(1, 31), where("RefererHash", "=", 3594120000172545465), where("TraficSourceID", "=", -1, 6))
-	csvio.Write(mostFrequentAfter(t, hits, 100), output)
+	csvio.Write(mostFrequentAfter(hits, 100), output)
 }
 
 // q41 ranks the window sizes of one page.
 func q41(t table, output string) {
 	type hit struct{ WindowClientWidth, WindowClientHeight int16 }
-	csvio.Write(mostFrequentAfter(t, read[hit](t, views(1, 31), where("URLHash", "=", 2868770270353813622), counted), 10_000), output)
+	csvio.Write(mostFrequentAfter(read[hit](t, views(1, 31), where("URLHash", "=", 2868770270353813622), counted), 10_000), output)
 }
 
 // q42 counts the site's hits by minute.
 func q42(t table, output string) {
 	type hit struct{ EventTime time.Time }
 	minutes := engine.Map(read[hit](t, views(14, 15), counted), func(h hit) time.Time { return h.EventTime.Truncate(time.Minute) })
-	csvio.Write(tenAfter(t, engine.Count(minutes), 1000, ascending[engine.KV[time.Time, int64]]()), output)
+	csvio.Write(tenAfter(engine.Count(minutes), 1000, ascending[engine.KV[time.Time, int64]]()), output)
 }

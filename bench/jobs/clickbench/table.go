@@ -1,9 +1,6 @@
 package main
 
 import (
-	"iter"
-	"strings"
-
 	"fletch/engine"
 	"fletch/engine/agg"
 	"fletch/format/parquetio"
@@ -13,9 +10,8 @@ var where = parquetio.Where
 
 // table is a directory with the file hits.parquet.
 type table struct {
-	job      *engine.Job
-	dir      string
-	released bool // only the operators of release 1.8 may be used
+	job *engine.Job
+	dir string
 }
 
 func read[T any](t table, options ...parquetio.Option) engine.Dataset[T] {
@@ -23,12 +19,9 @@ func read[T any](t table, options ...parquetio.Option) engine.Dataset[T] {
 	return parquetio.Read[T](t.job, t.dir+"/hits.parquet", options...)
 }
 
-// containing reads the hits that have a word in a column, which text returns.
-func containing[T any](t table, column string, text func(T) string, word string, options ...parquetio.Option) engine.Dataset[T] {
+// containing reads the hits that have a word in a column.
+func containing[T any](t table, column, word string, options ...parquetio.Option) engine.Dataset[T] {
 	engine.Helper()
-	if t.released {
-		return engine.Filter(read[T](t, options...), func(h T) bool { return strings.Contains(text(h), word) })
-	}
 	return read[T](t, append(options, where(column, "contains", word))...)
 }
 
@@ -66,24 +59,11 @@ func mostFrequent[T any](in engine.Dataset[T]) engine.Dataset[engine.KV[T, int64
 }
 
 // mostFrequentAfter is mostFrequent with an offset.
-func mostFrequentAfter[T any](t table, in engine.Dataset[T], offset int) engine.Dataset[engine.KV[T, int64]] {
-	return tenAfter(t, engine.Count(in, engine.Unordered()), offset, byCount[T]()...)
+func mostFrequentAfter[T any](in engine.Dataset[T], offset int) engine.Dataset[engine.KV[T, int64]] {
+	return tenAfter(engine.Count(in, engine.Unordered()), offset, byCount[T]()...)
 }
 
 // tenAfter is SQL's "limit 10 offset n".
-func tenAfter[T any](t table, in engine.Dataset[T], offset int, orders ...engine.Order[T]) engine.Dataset[T] {
-	if !t.released {
-		return engine.Skip(engine.TopN(in, offset+10, orders...), offset)
-	}
-	first := engine.KeyBy(engine.TopN(in, offset+10, orders...), func(T) bool { return true })
-	return engine.GroupSorted(first, func(_ bool, records iter.Seq[T]) iter.Seq[T] {
-		return func(yield func(T) bool) {
-			seen := 0
-			for r := range records {
-				if seen++; seen > offset && !yield(r) {
-					return
-				}
-			}
-		}
-	}, orders...)
+func tenAfter[T any](in engine.Dataset[T], offset int, orders ...engine.Order[T]) engine.Dataset[T] {
+	return engine.Skip(engine.TopN(in, offset+10, orders...), offset)
 }

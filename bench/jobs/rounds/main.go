@@ -5,6 +5,7 @@ import (
 	"flag"
 
 	"fletch/engine"
+	"fletch/engine/agg"
 	"fletch/format/csvio"
 	"fletch/local"
 )
@@ -30,9 +31,12 @@ func Job(args []string) (*engine.Job, error) {
 	edges := engine.Map(engine.Range(job, 0, degree**nodes), func(n int64) pair { return engine.Pair(n/degree, n*modulus%*nodes) })
 	weights := engine.Map(engine.Range(job, 0, *nodes), func(n int64) pair { return engine.Pair(n, n) })
 	step := func(weights engine.Dataset[pair]) engine.Dataset[pair] {
-		return engine.Sum(engine.Map(engine.Join(weights, edges), func(j engine.KV[int64, engine.Joined[int64, int64]]) pair {
-			return engine.Pair(j.Value.Right, j.Value.Left%modulus)
-		}))
+		passed := engine.JoinOn(weights, edges,
+			func(weight, edge *pair) engine.Match { return engine.Equal(&weight.Key, &edge.Key) },
+			func(weight, edge pair) pair { return engine.Pair(edge.Value, weight.Value%modulus) })
+		return engine.Summarize(passed, func(p, sum *pair) agg.Columns {
+			return agg.Columns{agg.Key(&sum.Key, &p.Key), agg.Sum(&sum.Value, &p.Value)}
+		})
 	}
 	if *unrolled {
 		for range *rounds {

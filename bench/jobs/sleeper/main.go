@@ -61,7 +61,11 @@ func Job(args []string) (*engine.Job, error) {
 		}), *output)
 	case "join":
 		skewed := engine.KeyBy(read(), func(line string) int { n := numberOf(line); return n % 2 * n })
-		csvio.Write(engine.Count(engine.Map(engine.Keys(engine.Join(skewed, engine.KeyBy(read(), numberOf))), func(n int) int { return n % 10 })), *output)
+		type line = engine.KV[int, string]
+		digits := engine.JoinOn(skewed, engine.KeyBy(read(), numberOf),
+			func(l, r *line) engine.Match { return engine.Equal(&l.Key, &r.Key) },
+			func(l, _ line) int { return l.Key % 10 })
+		csvio.Write(engine.Count(digits), *output)
 	default:
 		return nil, fmt.Errorf("--work is %q: use before, after or join", *work)
 	}

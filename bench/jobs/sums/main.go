@@ -6,6 +6,7 @@ import (
 	"flag"
 
 	"fletch/engine"
+	"fletch/engine/agg"
 	"fletch/format/csvio"
 	"fletch/local"
 )
@@ -22,7 +23,10 @@ func Job(args []string) (*engine.Job, error) {
 	job := engine.NewJob("sums")
 	numbers := engine.Range(job, 0, *rows)
 	keyed := engine.KeyBy(numbers, func(i int64) int64 { return key(i % *keys) })
-	csvio.Write(engine.Sum(keyed), *output)
+	sums := engine.Summarize(keyed, func(n, sum *engine.KV[int64, int64]) agg.Columns {
+		return agg.Columns{agg.Key(&sum.Key, &n.Key), agg.Sum(&sum.Value, &n.Value)}
+	})
+	csvio.Write(sums, *output)
 	return job, nil
 }
 

@@ -4,25 +4,26 @@ import (
 	"iter"
 
 	"fletch/engine"
+	"fletch/engine/agg"
 )
 
 // operators declare a job's work. Each ends in a checksum.
 var operators = map[string]func(job *engine.Job, s shape, output string){
 	"Distinct":  of(func(in engine.Dataset[row]) engine.Dataset[row] { return engine.Distinct(in) }),
 	"Unordered": of(func(in engine.Dataset[row]) engine.Dataset[row] { return engine.Distinct(in, engine.Unordered()) }),
-	"Sum":       of(func(in engine.Dataset[row]) engine.Dataset[row] { return engine.Sum(in) }),
+	"Sum":       of(sumValues),
 	"Reduce":    of(reduceStrings),
-	"Aggregate": of(func(in engine.Dataset[row]) engine.Dataset[row] { return engine.Aggregate(in, firstValues{}) }),
+	"Fold":      of(foldValues),
 	"GroupByKey": of(func(in engine.Dataset[row]) engine.Dataset[row] {
 		return engine.GroupByKey(in, func(key string, values iter.Seq[int64]) iter.Seq[row] { return one(key, sum(values)) })
 	}),
-	"SortBy":   of(func(in engine.Dataset[row]) engine.Dataset[row] { return engine.SortBy(in, byKey) }),
-	"TopN":     of(func(in engine.Dataset[row]) engine.Dataset[row] { return engine.TopN(in, 100_000, byKey) }),
-	"CoGroup":  with(allKeys, coGroup),
-	"Join":     with(allKeys, join),
-	"SemiJoin": with(allKeys, engine.SemiJoin[string, int64, int64]),
-	"lookup":   with(fewKeys, join),
-	"sink.By":  byDirectories,
+	"SortBy":     of(func(in engine.Dataset[row]) engine.Dataset[row] { return engine.SortBy(in, byKey) }),
+	"TopN":       of(func(in engine.Dataset[row]) engine.Dataset[row] { return engine.TopN(in, 100_000, byKey) }),
+	"CoGroup":    with(allKeys, coGroup),
+	"JoinOn":     with(allKeys, join),
+	"SemiJoinOn": with(allKeys, semiJoin),
+	"lookup":     with(fewKeys, join),
+	"sink.By":    byDirectories,
 }
 
 var byKey = engine.Asc(func(r row) string { return r.Key })
@@ -44,11 +45,23 @@ func allKeys(s shape) int64 { return s.keys }
 // fewKeys makes an input of 12 MB, which is small enough for a lookup.
 func fewKeys(s shape) int64 { return min(s.keys, 12e6/int64(s.width+12)) }
 
+func sumValues(in engine.Dataset[row]) engine.Dataset[row] {
+	return engine.Summarize(in, func(r, result *row) agg.Columns {
+		return agg.Columns{agg.Key(&result.Key, &r.Key), agg.Sum(&result.Value, &r.Value)}
+	})
+}
+
 // reduceStrings has accumulators that point into batches.
 func reduceStrings(in engine.Dataset[row]) engine.Dataset[row] {
 	pairs := engine.Map(in, func(r row) engine.KV[int64, string] { return engine.Pair(r.Value, r.Key) })
 	greatest := engine.Reduce(pairs, func(a, b string) string { return max(a, b) })
 	return engine.Map(greatest, func(r engine.KV[int64, string]) row { return engine.Pair(r.Value, r.Key) })
+}
+
+func foldValues(in engine.Dataset[row]) engine.Dataset[row] {
+	return engine.Summarize(in, func(r, result *row) agg.Columns {
+		return agg.Columns{agg.Key(&result.Key, &r.Key), agg.Fold(&result.Value, &r.Value, firstValues{})}
+	})
 }
 
 // firstValues has accumulators with slices: it keeps the first eight values of a key.
@@ -74,10 +87,14 @@ func coGroup(left, right engine.Dataset[row]) engine.Dataset[row] {
 	return engine.CoGroup(left, right, func(key string, l, r iter.Seq[int64]) iter.Seq[row] { return one(key, sum(l)+sum(r)) })
 }
 
+func sameKey(l, r *row) engine.Match { return engine.Equal(&l.Key, &r.Key) }
+
 func join(left, right engine.Dataset[row]) engine.Dataset[row] {
-	return engine.Map(engine.Join(left, right), func(m engine.KV[string, engine.Joined[int64, int64]]) row {
-		return engine.Pair(m.Key, m.Value.Left+m.Value.Right)
-	})
+	return engine.JoinOn(left, right, sameKey, func(l, r row) row { return engine.Pair(l.Key, l.Value+r.Value) })
+}
+
+func semiJoin(left, right engine.Dataset[row]) engine.Dataset[row] {
+	return engine.SemiJoinOn(left, right, sameKey)
 }
 
 // byDirectories writes the rows to at most a hundred directories.

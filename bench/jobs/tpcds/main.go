@@ -20,7 +20,6 @@ var queries = map[int]func(db database, output string){
 func Job(args []string) (*engine.Job, error) {
 	flags := flag.NewFlagSet("tpcds", flag.ContinueOnError)
 	number := flags.Int("query", 1, "number of the query")
-	released := flags.Bool("released", false, "use only the operators of release 1.8")
 	input := flags.String("input", "", "directory with a Parquet file for each table")
 	output := flags.String("output", "", "directory for the answer")
 	if err := flags.Parse(args); err != nil {
@@ -31,7 +30,7 @@ func Job(args []string) (*engine.Job, error) {
 		return nil, fmt.Errorf("there is no query %d: choose one of %v", *number, slices.Sorted(maps.Keys(queries)))
 	}
 	job := engine.NewJob("tpcds")
-	query(database{job, *input, *released}, *output)
+	query(database{job, *input}, *output)
 	return job, nil
 }
 

@@ -255,22 +255,10 @@ func q22(db database, output string) {
 		func(c counted, i item) total {
 			return total{product{i.Name, i.Brand, i.Class, i.Category}, 0, c.Sum, c.Count}
 		})
-	if db.released {
-		totals = rollup(totals, 4, func(t total, i int) total {
-			*[]*text{&t.Name, &t.Brand, &t.Class, &t.Category}[i] = text{}
-			t.Level++
-			return t
-		})
-		totals = engine.Summarize(totals, func(s, r *total) agg.Columns {
-			return agg.Columns{agg.Key(&r.Name, &s.Name), agg.Key(&r.Brand, &s.Brand), agg.Key(&r.Class, &s.Class), agg.Key(&r.Category, &s.Category),
-				agg.Key(&r.Level, &s.Level), agg.Sum(&r.Sum, &s.Sum), agg.Sum(&r.Count, &s.Count)}
-		})
-	} else {
-		totals = engine.Summarize(totals, func(s, r *total) agg.Columns {
-			return agg.Columns{agg.Rollup(agg.Key(&r.Name, &s.Name), agg.Key(&r.Brand, &s.Brand), agg.Key(&r.Class, &s.Class), agg.Key(&r.Category, &s.Category)),
-				agg.Grouping(&r.Level), agg.Sum(&r.Sum, &s.Sum), agg.Sum(&r.Count, &s.Count)}
-		})
-	}
+	totals = engine.Summarize(totals, func(s, r *total) agg.Columns {
+		return agg.Columns{agg.Rollup(agg.Key(&r.Name, &s.Name), agg.Key(&r.Brand, &s.Brand), agg.Key(&r.Class, &s.Class), agg.Key(&r.Category, &s.Category)),
+			agg.Grouping(&r.Level), agg.Sum(&r.Sum, &s.Sum), agg.Sum(&r.Count, &s.Count)}
+	})
 	results := engine.Map(totals, func(t total) result {
 		return result{t.product, float{Value: float64(t.Sum) / float64(t.Count), Valid: t.Count > 0}}
 	})

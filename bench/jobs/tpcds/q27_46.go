@@ -25,8 +25,8 @@ func q27(db database, output string) {
 	}
 	type placed struct {
 		figures
-		Item, Subtotal int64
-		ID, State      text
+		Item      int64
+		ID, State text
 	}
 	type result struct {
 		ID, State text
@@ -42,20 +42,10 @@ func q27(db database, output string) {
 		})
 	all = engine.JoinOn(all, read[itemID](db, "item"), func(p *placed, i *itemID) match { return engine.Equal(&p.Item, &i.Key) },
 		func(p placed, i itemID) placed { p.ID = engine.Some(i.ID); return p })
-	if !db.released {
-		results := engine.Summarize(all, func(s *placed, r *result) agg.Columns {
-			return append(r.of(&s.figures), agg.Rollup(agg.Key(&r.ID, &s.ID), agg.Key(&r.State, &s.State)), agg.Grouping(&r.Subtotal))
-		})
-		writeFirst(engine.Map(results, func(r result) result { r.Subtotal &= 1; return r }), output)
-		return
-	}
-	all = rollup(all, 2, func(p placed, i int) placed {
-		*[]*text{&p.ID, &p.State}[i], p.Subtotal = text{}, 1
-		return p
+	results := engine.Summarize(all, func(s *placed, r *result) agg.Columns {
+		return append(r.of(&s.figures), agg.Rollup(agg.Key(&r.ID, &s.ID), agg.Key(&r.State, &s.State)), agg.Grouping(&r.Subtotal))
 	})
-	writeFirst(engine.Summarize(all, func(s *placed, r *result) agg.Columns {
-		return append(r.of(&s.figures), agg.Key(&r.ID, &s.ID), agg.Key(&r.State, &s.State), agg.Key(&r.Subtotal, &s.Subtotal))
-	}), output)
+	writeFirst(engine.Map(results, func(r result) result { r.Subtotal &= 1; return r }), output)
 }
 
 // q36 ranks classes and categories by their gross margins.
@@ -229,25 +219,13 @@ func q43(db database, output string) {
 	sales = engine.Summarize(sales, func(s, r *daily) agg.Columns {
 		return agg.Columns{agg.Key(&r.Store, &s.Store), agg.Key(&r.Day, &s.Day), agg.Sum(&r.Price.Value, &s.Price.Value)}
 	})
-	if !db.released {
-		named := engine.JoinOn(sales, stores, func(d *daily, s *store) match { return engine.Equal(&d.Store.Value, &s.Key) }, engine.Pair)
-		writeFirst(engine.Summarize(named, func(s *engine.KV[daily, store], r *result) agg.Columns {
-			on := func(sum *money, name string) agg.Column {
-				return agg.If(&s.Key.Day, func(day string) bool { return day == name }, agg.Sum(&sum.Value, &s.Key.Price.Value))
-			}
-			return agg.Columns{agg.Key(&r.Name, &s.Value.Name), agg.Key(&r.ID, &s.Value.ID), on(&r.Sun, "Sunday"), on(&r.Mon, "Monday"), on(&r.Tue, "Tuesday"),
-				on(&r.Wed, "Wednesday"), on(&r.Thu, "Thursday"), on(&r.Fri, "Friday"), on(&r.Sat, "Saturday")}
-		}), output)
-		return
-	}
-	weeks := engine.JoinOn(sales, stores, func(d *daily, s *store) match { return engine.Equal(&d.Store.Value, &s.Key) }, func(d daily, s store) result {
-		on := func(name string) money { return money{Value: d.Price.Value, Valid: d.Price.Valid && d.Day == name} }
-		return result{s.Name, s.ID, on("Sunday"), on("Monday"), on("Tuesday"), on("Wednesday"), on("Thursday"), on("Friday"), on("Saturday")}
-	})
-	writeFirst(engine.Summarize(weeks, func(s, r *result) agg.Columns {
-		return agg.Columns{agg.Key(&r.Name, &s.Name), agg.Key(&r.ID, &s.ID), agg.Sum(&r.Sun.Value, &s.Sun.Value), agg.Sum(&r.Mon.Value, &s.Mon.Value),
-			agg.Sum(&r.Tue.Value, &s.Tue.Value), agg.Sum(&r.Wed.Value, &s.Wed.Value), agg.Sum(&r.Thu.Value, &s.Thu.Value),
-			agg.Sum(&r.Fri.Value, &s.Fri.Value), agg.Sum(&r.Sat.Value, &s.Sat.Value)}
+	named := engine.JoinOn(sales, stores, func(d *daily, s *store) match { return engine.Equal(&d.Store.Value, &s.Key) }, engine.Pair)
+	writeFirst(engine.Summarize(named, func(s *engine.KV[daily, store], r *result) agg.Columns {
+		on := func(sum *money, name string) agg.Column {
+			return agg.If(&s.Key.Day, func(day string) bool { return day == name }, agg.Sum(&sum.Value, &s.Key.Price.Value))
+		}
+		return agg.Columns{agg.Key(&r.Name, &s.Value.Name), agg.Key(&r.ID, &s.Value.ID), on(&r.Sun, "Sunday"), on(&r.Mon, "Monday"), on(&r.Tue, "Tuesday"),
+			on(&r.Wed, "Wednesday"), on(&r.Thu, "Thursday"), on(&r.Fri, "Friday"), on(&r.Sat, "Saturday")}
 	}), output)
 }
 

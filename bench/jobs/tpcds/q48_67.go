@@ -29,11 +29,6 @@ func q48(db database, output string) {
 		Key   int64  `fletch:"ca_address_sk"`
 		State string `fletch:"ca_state"`
 	}
-	type checked struct {
-		Address, Quantity integer
-		Profit            money
-		Fits              bool
-	}
 	type result struct{ Quantity integer }
 	prices := map[string][2]int64{"M": {100, 150}, "D": {50, 100}, "S": {150, 200}}
 	profits := map[string][2]int64{"CO": {0, 2000}, "OH": {0, 2000}, "TX": {0, 2000}, "OR": {150, 3000}, "MN": {150, 3000}, "KY": {150, 3000},
@@ -41,38 +36,22 @@ func q48(db database, output string) {
 	kind := func(status, education string) option {
 		return allOf(where("cd_marital_status", "=", status), where("cd_education_status", "=", education))
 	}
-	fits := func(c checked) bool { return c.Fits }
 	profiles := read[profile](db, "customer_demographics", anyOf(kind("M", "4 yr Degree"), kind("D", "2 yr Degree"), kind("S", "College")))
 	addresses := read[address](db, "customer_address", where("ca_state", "=", "CO", "OH", "TX", "OR", "MN", "KY", "VA", "CA", "MS"),
 		where("ca_country", "=", "United States"))
 	sales := read[sale](db, "store_sales", where("ss_sales_price", "between", 50, 200), where("ss_net_profit", "between", 0, 25000))
 	sales = among(sales, db.days(where("d_year", "=", 2000)), func(s *sale) *integer { return &s.Day })
 	sales = among(sales, keys[storeKey](db, "store"), func(s *sale) *integer { return &s.Store })
-	if !db.released {
-		within := func(ranges map[string][2]int64) func(money, string) bool {
-			return func(m money, name string) bool { return between(m, ranges[name][0], ranges[name][1]) }
-		}
-		sales = engine.SemiJoinOn(sales, profiles, func(s *sale, p *profile) match {
-			return engine.Equal(&s.Profile.Value, &p.Key).And(engine.If(&s.Price, &p.Status, within(prices)))
-		})
-		sales = engine.SemiJoinOn(sales, addresses, func(s *sale, a *address) match {
-			return engine.Equal(&s.Address.Value, &a.Key).And(engine.If(&s.Profit, &a.State, within(profits)))
-		})
-		csvio.Write(engine.Summarize(sales, func(s *sale, r *result) agg.Columns {
-			return agg.Columns{agg.Sum(&r.Quantity.Value, &s.Quantity.Value)}
-		}), output)
-		return
+	within := func(ranges map[string][2]int64) func(money, string) bool {
+		return func(m money, name string) bool { return between(m, ranges[name][0], ranges[name][1]) }
 	}
-	all := engine.JoinOn(sales, profiles, func(s *sale, p *profile) match { return engine.Equal(&s.Profile.Value, &p.Key) },
-		func(s sale, p profile) checked {
-			return checked{s.Address, s.Quantity, s.Profit, between(s.Price, prices[p.Status][0], prices[p.Status][1])}
-		})
-	all = engine.JoinOn(engine.Filter(all, fits), addresses, func(c *checked, a *address) match { return engine.Equal(&c.Address.Value, &a.Key) },
-		func(c checked, a address) checked {
-			c.Fits = between(c.Profit, profits[a.State][0], profits[a.State][1])
-			return c
-		})
-	csvio.Write(engine.Summarize(engine.Filter(all, fits), func(s *checked, r *result) agg.Columns {
+	sales = engine.SemiJoinOn(sales, profiles, func(s *sale, p *profile) match {
+		return engine.Equal(&s.Profile.Value, &p.Key).And(engine.If(&s.Price, &p.Status, within(prices)))
+	})
+	sales = engine.SemiJoinOn(sales, addresses, func(s *sale, a *address) match {
+		return engine.Equal(&s.Address.Value, &a.Key).And(engine.If(&s.Profit, &a.State, within(profits)))
+	})
+	csvio.Write(engine.Summarize(sales, func(s *sale, r *result) agg.Columns {
 		return agg.Columns{agg.Sum(&r.Quantity.Value, &s.Quantity.Value)}
 	}), output)
 }
@@ -83,24 +62,6 @@ func q56(db database, output string) {
 		Day, Address integer
 		Item         int64
 		Price        money
-	}
-	type inStore struct {
-		Day     integer `fletch:"ss_sold_date_sk"`
-		Address integer `fletch:"ss_addr_sk"`
-		Item    int64   `fletch:"ss_item_sk"`
-		Price   money   `fletch:"ss_ext_sales_price"`
-	}
-	type byCatalog struct {
-		Day     integer `fletch:"cs_sold_date_sk"`
-		Address integer `fletch:"cs_bill_addr_sk"`
-		Item    int64   `fletch:"cs_item_sk"`
-		Price   money   `fletch:"cs_ext_sales_price"`
-	}
-	type onWeb struct {
-		Day     integer `fletch:"ws_sold_date_sk"`
-		Address integer `fletch:"ws_bill_addr_sk"`
-		Item    int64   `fletch:"ws_item_sk"`
-		Price   money   `fletch:"ws_ext_sales_price"`
 	}
 	type result struct {
 		ID    string
@@ -113,16 +74,8 @@ func q56(db database, output string) {
 		return read[sale](db, table, source.Column("Day", prefix+"sold_date_sk"), source.Column("Address", prefix+address),
 			source.Column("Item", prefix+"item_sk"), source.Column("Price", prefix+"ext_sales_price"))
 	}
-	var sales engine.Dataset[sale]
-	if db.released {
-		sales = engine.Union(
-			engine.Map(among(read[inStore](db, "store_sales"), days, func(s *inStore) *integer { return &s.Day }), func(s inStore) sale { return sale(s) }),
-			engine.Map(among(read[byCatalog](db, "catalog_sales"), days, func(s *byCatalog) *integer { return &s.Day }), func(s byCatalog) sale { return sale(s) }),
-			engine.Map(among(read[onWeb](db, "web_sales"), days, func(s *onWeb) *integer { return &s.Day }), func(s onWeb) sale { return sale(s) }))
-	} else {
-		sales = engine.Union(channel("store_sales", "ss_", "addr_sk"), channel("catalog_sales", "cs_", "bill_addr_sk"), channel("web_sales", "ws_", "bill_addr_sk"))
-		sales = among(sales, days, func(s *sale) *integer { return &s.Day })
-	}
+	sales := engine.Union(channel("store_sales", "ss_", "addr_sk"), channel("catalog_sales", "cs_", "bill_addr_sk"), channel("web_sales", "ws_", "bill_addr_sk"))
+	sales = among(sales, days, func(s *sale) *integer { return &s.Day })
 	sales = among(sales, keys[addressKey](db, "customer_address", where("ca_gmt_offset", "=", -5)), func(s *sale) *integer { return &s.Address })
 	named := engine.JoinOn(sales, items, func(s *sale, i *itemID) match { return engine.Equal(&s.Item, &i.Key) },
 		func(s sale, i itemID) result { return result{i.ID, s.Price} })
@@ -229,10 +182,6 @@ func q67(db database, output string) {
 		StoreID text
 		Sales   decimal
 	}
-	type leveled struct {
-		total
-		Level int8
-	}
 	type result struct {
 		total
 		Rank int64
@@ -245,34 +194,17 @@ func q67(db database, output string) {
 	lines = engine.JoinOn(lines, read[store](db, "store"), func(l *line, s *store) match { return engine.Equal(&l.Store.Value, &s.Key) },
 		func(l line, s store) line { l.StoreID = s.ID; return l })
 	totals := engine.JoinOn(lines, read[item](db, "item"), func(l *line, i *item) match { return engine.Equal(&l.Item, &i.Key) },
-		func(l line, i item) leveled {
-			return leveled{total{product{i.Category, i.Class, i.Brand, i.Name}, l.period, l.StoreID, l.Sales}, 0}
+		func(l line, i item) total {
+			return total{product{i.Category, i.Class, i.Brand, i.Name}, l.period, l.StoreID, l.Sales}
 		})
-	if !db.released {
-		levels := engine.Summarize(totals, func(s *leveled, r *total) agg.Columns {
-			return agg.Columns{agg.Sum(&r.Sales, &s.Sales), agg.Rollup(agg.Key(&r.Category, &s.Category), agg.Key(&r.Class, &s.Class), agg.Key(&r.Brand, &s.Brand),
-				agg.Key(&r.Name, &s.Name), agg.Key(&r.Year, &s.Year), agg.Key(&r.Quarter, &s.Quarter), agg.Key(&r.Month, &s.Month), agg.Key(&r.StoreID, &s.StoreID))}
-		}, engine.Unordered())
-		best := engine.Summarize(levels, func(t *total, r *engine.KV[text, []total]) agg.Columns {
-			return agg.Columns{agg.Key(&r.Key, &t.Category), agg.WithTies(agg.Top(&r.Value, t, &t.Sales, 100))}
-		})
-		writeFirst(engine.FlatMap(engine.Values(best), func(all []total) iter.Seq[result] {
-			return ranked(slices.Values(all), 100, func(t total) decimal { return t.Sales }, func(t total, rank int64) result { return result{t, rank} })
-		}), output)
-		return
-	}
-	totals = rollup(totals, 8, func(t leveled, i int) leveled {
-		*[]*bool{&t.Category.Valid, &t.Class.Valid, &t.Brand.Valid, &t.Name.Valid, &t.Year.Valid, &t.Quarter.Valid, &t.Month.Valid, &t.StoreID.Valid}[i] = false
-		t.Level++
-		return t
+	levels := engine.Summarize(totals, func(s, r *total) agg.Columns {
+		return agg.Columns{agg.Sum(&r.Sales, &s.Sales), agg.Rollup(agg.Key(&r.Category, &s.Category), agg.Key(&r.Class, &s.Class), agg.Key(&r.Brand, &s.Brand),
+			agg.Key(&r.Name, &s.Name), agg.Key(&r.Year, &s.Year), agg.Key(&r.Quarter, &s.Quarter), agg.Key(&r.Month, &s.Month), agg.Key(&r.StoreID, &s.StoreID))}
+	}, engine.Unordered())
+	best := engine.Summarize(levels, func(t *total, r *engine.KV[text, []total]) agg.Columns {
+		return agg.Columns{agg.Key(&r.Key, &t.Category), agg.WithTies(agg.Top(&r.Value, t, &t.Sales, 100))}
 	})
-	totals = engine.Summarize(totals, func(s, r *leveled) agg.Columns {
-		return agg.Columns{agg.Key(&r.Category, &s.Category), agg.Key(&r.Class, &s.Class), agg.Key(&r.Brand, &s.Brand), agg.Key(&r.Name, &s.Name),
-			agg.Key(&r.Year, &s.Year), agg.Key(&r.Quarter, &s.Quarter), agg.Key(&r.Month, &s.Month), agg.Key(&r.StoreID, &s.StoreID),
-			agg.Key(&r.Level, &s.Level), agg.Sum(&r.Sales, &s.Sales)}
-	})
-	sales := func(t leveled) decimal { return t.Sales }
-	writeFirst(engine.GroupSorted(engine.KeyBy(totals, func(t leveled) text { return t.Category }), func(_ text, sorted iter.Seq[leveled]) iter.Seq[result] {
-		return ranked(sorted, 100, sales, func(t leveled, rank int64) result { return result{t.total, rank} })
-	}, engine.Desc(sales)), output)
+	writeFirst(engine.FlatMap(engine.Values(best), func(all []total) iter.Seq[result] {
+		return ranked(slices.Values(all), 100, func(t total) decimal { return t.Sales }, func(t total, rank int64) result { return result{t, rank} })
+	}), output)
 }

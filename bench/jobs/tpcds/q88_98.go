@@ -92,7 +92,6 @@ func q94(db database, output string) {
 	type refund struct {
 		Order int64 `fletch:"wr_order_number"`
 	}
-	type spread struct{ Order, First, Last int64 }
 	type result struct {
 		Orders       int64
 		Cost, Profit money
@@ -100,19 +99,9 @@ func q94(db database, output string) {
 	sales := among(read[sale](db, "web_sales"), db.days(where("d_date", "between", date(1999, 2, 1), date(1999, 4, 2))), func(s *sale) *integer { return &s.Day })
 	sales = among(sales, keys[addressKey](db, "customer_address", where("ca_state", "=", "IL")), func(s *sale) *integer { return &s.Address })
 	sales = among(sales, keys[siteKey](db, "web_site", where("web_company_name", "=", "pri")), func(s *sale) *integer { return &s.Site })
-	if db.released {
-		// A semi join could not ask for another warehouse. A sale has one if it has a warehouse, and its order has two.
-		spreads := engine.Summarize(read[shipment](db, "web_sales"), func(s *shipment, r *spread) agg.Columns {
-			return agg.Columns{agg.Key(&r.Order, &s.Order), agg.Min(&r.First, &s.Warehouse.Value), agg.Max(&r.Last, &s.Warehouse.Value)}
-		})
-		spreads = engine.Filter(spreads, func(s spread) bool { return s.First != s.Last })
-		sales = engine.Filter(sales, func(s sale) bool { return s.Warehouse.Valid })
-		sales = engine.SemiJoinOn(sales, spreads, func(s *sale, o *spread) match { return engine.Equal(&s.Order, &o.Order) })
-	} else {
-		sales = engine.SemiJoinOn(sales, read[shipment](db, "web_sales"), func(s *sale, o *shipment) match {
-			return engine.Equal(&s.Order, &o.Order).And(engine.If(&s.Warehouse, &o.Warehouse, differ))
-		})
-	}
+	sales = engine.SemiJoinOn(sales, read[shipment](db, "web_sales"), func(s *sale, o *shipment) match {
+		return engine.Equal(&s.Order, &o.Order).And(engine.If(&s.Warehouse, &o.Warehouse, differ))
+	})
 	sales = engine.AntiJoinOn(sales, read[refund](db, "web_returns"), func(s *sale, r *refund) match { return engine.Equal(&s.Order, &r.Order) })
 	csvio.Write(engine.Summarize(sales, func(s *sale, r *result) agg.Columns {
 		return agg.Columns{agg.CountDistinct(&r.Orders, &s.Order), agg.Sum(&r.Cost.Value, &s.Cost.Value), agg.Sum(&r.Profit.Value, &s.Profit.Value)}

@@ -23,9 +23,8 @@ var months2000 = where("d_month_seq", "between", 1200, 1211)
 
 // database is a directory with a Parquet file for each table.
 type database struct {
-	job      *engine.Job
-	dir      string
-	released bool // only the operators of release 1.8 may be used
+	job *engine.Job
+	dir string
 }
 
 func read[T any](db database, table string, options ...option) engine.Dataset[T] {

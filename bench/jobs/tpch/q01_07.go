@@ -144,7 +144,7 @@ func q5(db database, output string) {
 			return engine.Equal(&l.Supplier, &s.Key).And(engine.Equal(&l.Revenue.Key, &s.Value))
 		},
 		func(l sale, _ located) engine.KV[string, amount] { return l.Revenue })
-	csvio.Write(engine.SortBy(engine.Sum(local), engine.Desc(func(r engine.KV[string, amount]) amount { return r.Value })), output)
+	csvio.Write(engine.SortBy(sumByKey(local), engine.Desc(func(r engine.KV[string, amount]) amount { return r.Value })), output)
 }
 
 // q6 forecasts the revenue that discounts cost.

@@ -100,7 +100,7 @@ func q10(db database, output string) {
 	losses := engine.JoinOn(read[orderItem](db, "lineitem", where("l_returnflag", "=", "R")), read[order](db, "orders", during("o_orderdate", date(1993, 10, 1), 3)),
 		func(l *orderItem, o *order) match { return engine.Equal(&l.Order, &o.Key) },
 		func(l orderItem, o order) loss { return engine.Pair(o.Customer, discounted(l.Price, l.Discount)) })
-	customers := engine.JoinOn(read[contact](db, "customer"), engine.Sum(losses, engine.Unordered()),
+	customers := engine.JoinOn(read[contact](db, "customer"), sumByKey(losses, engine.Unordered()),
 		func(c *contact, l *loss) match { return engine.Equal(&c.Key, &l.Key) }, func(c contact, l loss) engine.KV[amount, contact] { return engine.Pair(l.Value, c) })
 	results := engine.JoinOn(customers, read[nation](db, "nation"), func(w *engine.KV[amount, contact], n *nation) match { return engine.Equal(&w.Value.Nation, &n.Key) },
 		func(w engine.KV[amount, contact], n nation) result {
@@ -112,7 +112,7 @@ func q10(db database, output string) {
 // q11 finds the parts that make up much of a nation's stock.
 func q11(db database, output string) {
 	type stock = engine.KV[int64, money]
-	parts := engine.Sum(engine.JoinOn(read[offer](db, "partsupp"), db.suppliersIn(read[nation](db, "nation", where("n_name", "=", "GERMANY"))),
+	parts := sumByKey(engine.JoinOn(read[offer](db, "partsupp"), db.suppliersIn(read[nation](db, "nation", where("n_name", "=", "GERMANY"))),
 		func(o *offer, s *located) match { return engine.Equal(&o.Supplier, &s.Key) },
 		func(o offer, _ located) stock { return engine.Pair(o.Part, o.Cost.Times(o.Stock)) }))
 	large := engine.FilterWith(parts, total(engine.Values(parts)), func(p stock, all money) bool { return all.Less(p.Value.Times(10_000)) })
@@ -193,7 +193,7 @@ func q15(db database, output string) {
 		Phone   string `fletch:"s_phone"`
 	}
 	type revenue = engine.KV[int64, amount]
-	revenues := engine.Sum(engine.Map(read[item](db, "lineitem", during("l_shipdate", date(1996, 1, 1), 3)),
+	revenues := sumByKey(engine.Map(read[item](db, "lineitem", during("l_shipdate", date(1996, 1, 1), 3)),
 		func(l item) revenue { return engine.Pair(l.Supplier, discounted(l.Price, l.Discount)) }))
 	highest := engine.Summarize(revenues, func(r *revenue, most *amount) agg.Columns { return agg.Columns{agg.Max(most, &r.Value)} })
 	best := engine.FilterWith(revenues, highest, func(r revenue, most amount) bool { return r.Value == most })

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"fletch/engine"
+	"fletch/engine/agg"
 )
 
 type (
@@ -94,6 +95,14 @@ func (db database) ordersFrom(nations engine.Dataset[nation], options ...option)
 		func(c customer, n nation) located { return engine.Pair(c.Key, n.Name) })
 	return engine.JoinOn(read[order](db, "orders", options...), customers, func(o *order, c *located) match { return engine.Equal(&o.Customer, &c.Key) },
 		func(o order, c located) located { return engine.Pair(o.Key, c.Value) })
+}
+
+// sumByKey adds up the values of each key.
+func sumByKey[K any, V agg.Number](in engine.Dataset[engine.KV[K, V]], opts ...engine.Option) engine.Dataset[engine.KV[K, V]] {
+	engine.Helper()
+	return engine.Summarize(in, func(kv, sum *engine.KV[K, V]) agg.Columns {
+		return agg.Columns{agg.Key(&sum.Key, &kv.Key), agg.Sum(&sum.Value, &kv.Value)}
+	}, opts...)
 }
 
 func discounted(price, discount money) amount {

@@ -90,7 +90,10 @@ func q5(db database, output string) {
 		}
 	})
 	sales := engine.Map(rows, func(r row) revenue { return engine.Pair(r.Nation.Name, discounted(r.Item.Price, r.Item.Discount)) })
-	csvio.Write(engine.SortBy(engine.Sum(sales), engine.Desc(func(r revenue) amount { return r.Value })), output)
+	sums := engine.Summarize(sales, func(s, sum *revenue) agg.Columns {
+		return agg.Columns{agg.Key(&sum.Key, &s.Key), agg.Sum(&sum.Value, &s.Value)}
+	})
+	csvio.Write(engine.SortBy(sums, engine.Desc(func(r revenue) amount { return r.Value })), output)
 }
 
 // q7 sums the trade between two nations, by year.
