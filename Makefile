@@ -15,7 +15,7 @@ EXEC = -exec='env -u GOGC'
 export AWS_EC2_METADATA_DISABLED := true
 export NO_GCE_CHECK := true
 
-MODULES := . bench test/released test/browser
+MODULES := . bench test/browser
 LINTER = GOMEMLIMIT=6GiB GOGC=400 "$$(GOWORK=off $(GO) tool -modfile=$(CURDIR)/tools/go.mod -n golangci-lint)"
 
 FUZZTIME ?= 10s
@@ -29,7 +29,7 @@ SCALE    ?= 1
 PREFIX   ?= /usr/local
 DESTDIR  ?=
 
-.PHONY: help example build install uninstall dist image fmt lint test test-all test-integration test-released test-peers test-browser test-bench race race-core race-cluster race-services
+.PHONY: help example build install uninstall dist image fmt lint test test-all test-integration test-peers test-browser test-bench race race-core race-cluster race-services
 .PHONY: test-posix test-purego test-debug test-main-module test-other-modules safeguards libraries machines kernel packages kubernetes airflow fuzz soak bench generate check
 
 # Prints a heading, and the description of each of some targets.
@@ -136,7 +136,7 @@ test-main-module:
 	$(TEST) -p=$$(($(CORES) + 1)) -timeout=1h -tags=integration ./test/chaos ./test/cluster $$others $(INTEGRATION) $(TALLY)
 
 test-other-modules:
-	$(TOGETHER) test-peers test-browser test-released
+	$(TOGETHER) test-peers test-browser
 
 # Runs targets that each keep only about one core busy.
 TOGETHER = +@$(MAKE) --no-print-directory --keep-going --output-sync --jobs=$$(nproc)
@@ -146,9 +146,6 @@ test-peers:
 
 test-browser:
 	cd test/browser && $(TEST) -tags=integration ./...
-
-test-released:
-	cd test/released && $(TEST) ./...
 
 # These check that the benchmarks run. TestTPCH is not among them, because it checks the engine's answers against DuckDB's.
 CONTESTS = '^Test(SmallContests|Iterate|Sweep|WordCount|TPCDS|ETL)$$'

@@ -2,6 +2,7 @@ package released
 
 import (
 	"bytes"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -12,6 +13,8 @@ import (
 	"testing"
 )
 
+var add = flag.Bool("add", false, "record new commands, flags, keys, metrics and JSON fields")
+
 var (
 	commandLine = regexp.MustCompile(`(?m)^  ([a-z]+)  +\S`)
 	flagLine    = regexp.MustCompile(`(?m)^  --([a-z-]+)`)
@@ -21,8 +24,9 @@ var (
 // TestCommands checks what scripts for a release rely on: every command, flag and variable, the exit codes, and the keys of
 // configuration files.
 func TestCommands(t *testing.T) {
+	t.Parallel()
 	bin := t.TempDir()
-	for name, dir := range map[string]string{"fletch": "../../cmd/fletch", "wordcount": "wordcount"} {
+	for name, dir := range map[string]string{"fletch": "../../cmd/fletch", "wordcount": "../../examples/wordcount"} {
 		// Unlike go build, go run caches what it links. With these flags, it finds the fletch of the other tests.
 		build := exec.Command("go", "run", "-C", dir, "-exec=cp", "-ldflags=-s -w", ".", filepath.Join(bin, name))
 		if out, err := build.CombinedOutput(); err != nil {
@@ -39,10 +43,6 @@ func TestCommands(t *testing.T) {
 // recorded checks that each line of a file is still there. With -add, it then records the new lines.
 func recorded(t *testing.T, file string, have []string) {
 	t.Helper()
-	if *record {
-		writeLines(t, file, have)
-		return
-	}
 	for _, want := range lines(t, file) {
 		if !slices.Contains(have, want) {
 			t.Errorf("%q is gone: released scripts use it", want)
@@ -92,7 +92,7 @@ func exitCodes(t *testing.T, bin string) {
 	recorded(t, file, have)
 }
 
-// configuration lets each command that has a section read a file with all keys of commit 70b1589. Each command must fail later: its directory
+// configuration lets each command that has a section read a file with all released keys. Each command must fail later: its directory
 // can't be made, or there is no such job. If one did not fail, it would find nobody: all ports in the files are 0.
 func configuration(t *testing.T, program string) {
 	for _, file := range []string{"testdata/config.toml", "testdata/config.yaml"} {

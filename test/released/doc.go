@@ -1,16 +1,13 @@
-// Package released holds what programs and scripts that were written against a release rely on. Nothing in this
-// module follows later changes of Fletch: a test that fails here means that the change breaks its users.
+// Package released checks that jobs and scripts that follow the manual of the last release keep working. A test that
+// fails here means that a change breaks users. This package is not an API.
 //
-//   - The examples as they were, and the job everything, which uses all operators, options, sources and sinks: they compile, and their
-//     outputs are the recorded ones, with the names of all files (testdata/results).
-//   - The idempotency keys and the fingerprints of checkpoints of the job identities (testdata/results).
-//   - The options of sources: the ways in which programs may use their types, and the nodes that they give (testdata/results).
-//   - The commands with their flags and variables (testdata/commands.txt), exit codes (testdata/codes.txt), and all keys of configuration
-//     files (testdata/config.*).
-//   - The configuration keys, metrics and fields of --json that the reference lists (testdata/reference.txt).
+//   - The release's examples and the code in its manual compile, and the names in its text exist. The script record.sh
+//     stores them in testdata/manual.tar.gz, and upgrade_test.go applies the changelog's upgrade steps to them.
+//   - The jobs in testdata write the recorded outputs, with the names of all files (testdata/results).
+//   - The commands keep their flags and variables (testdata/commands.txt), exit codes (testdata/codes.txt), and all
+//     keys of configuration files (testdata/config.*).
+//   - The reference still lists the configuration keys, metrics and fields of --json (testdata/reference.txt).
 //
-// CONTRIBUTING.md lists the releases, and says how to record a new one.
-//
-// Other tests hold what needs a cluster: test/cluster the fields of --json, the metrics, the exit codes and the directories of local clusters,
-// worker and master/replica those of workers and masters.
+// CONTRIBUTING.md says how to record a new release. Package test/stored checks what releases have stored, and
+// test/cluster the fields of --json, the metrics and the exit codes that need a cluster.
 package released

@@ -1,4 +1,4 @@
-package released
+package identities
 
 import (
 	"fmt"
@@ -11,6 +11,7 @@ import (
 	"fletch/format/jsonio"
 	"fletch/format/parquetio"
 	"fletch/format/sink"
+	"fletch/format/source"
 	"fletch/format/textio"
 )
 
@@ -49,7 +50,7 @@ func describeSources[T any, O ~func(*S), S any](t *testing.T, read func(*engine.
 	return text
 }
 
-// TestSourceOptions checks that the options of sources compile, and give the nodes that they gave in commit 39442aeb. With other nodes, a job
+// TestSourceOptions checks that the options of sources compile, and give the recorded nodes. With other nodes, a job
 // can't be resumed after an upgrade.
 func TestSourceOptions(t *testing.T) {
 	type row struct {
@@ -58,27 +59,27 @@ func TestSourceOptions(t *testing.T) {
 	}
 	var all []byte
 	for _, text := range [][]byte{
-		describeSources(t, textio.ReadWith, textio.Also("a", "b"), textio.TablesAsFiles()),
-		describeSources(t, textio.ReadLinesWith, textio.Also("a")),
-		describeSources(t, fileio.Read, fileio.Also("a"), fileio.Decompress(), fileio.Members("*.jpg")),
-		describeSources(t, csvio.Read[row], csvio.Also("a"), csvio.TablesAsFiles(), csvio.InDirectories("year", ">", 1), csvio.Natural(),
+		describeSources(t, textio.ReadWith, source.Also("a", "b"), source.TablesAsFiles()),
+		describeSources(t, textio.ReadLinesWith, source.Also("a")),
+		describeSources(t, fileio.Read, source.Also("a"), fileio.Decompress(), fileio.Members("*.jpg")),
+		describeSources(t, csvio.Read[row], source.Also("a"), source.TablesAsFiles(), source.InDirectories("year", ">", 1), source.Natural(),
 			csvio.Partial(), csvio.Delimiter(';'), csvio.SkipLines(1), csvio.NoQuotes(), csvio.EmptyLines(), csvio.DecimalMark(','),
 			csvio.Null("NA"), csvio.TimeLayout("2006"), csvio.Comment('#')),
 		describeSources(t, csvio.Read[row], csvio.NoHeader()),
-		describeSources(t, jsonio.ReadWith[row], jsonio.Also("a"), jsonio.TablesAsFiles(), jsonio.InDirectories("year", ">", 1), jsonio.Natural(),
+		describeSources(t, jsonio.ReadWith[row], source.Also("a"), source.TablesAsFiles(), source.InDirectories("year", ">", 1), source.Natural(),
 			jsonio.RecordsAt("a", "b")),
-		describeSources(t, arrowio.ReadWith[row], arrowio.Also("a"), arrowio.TablesAsFiles(), arrowio.InDirectories("year", ">", 1), arrowio.Natural()),
-		describeSources(t, parquetio.Read[row], parquetio.Also("a"), parquetio.TablesAsFiles(), parquetio.InDirectories("year", "between", 1, 2),
-			parquetio.Natural(), parquetio.Partial(), parquetio.Where("a", "<", parquetio.Column("b")),
+		describeSources(t, arrowio.ReadWith[row], source.Also("a"), source.TablesAsFiles(), source.InDirectories("year", ">", 1), source.Natural()),
+		describeSources(t, parquetio.Read[row], source.Also("a"), source.TablesAsFiles(), source.InDirectories("year", "between", 1, 2),
+			source.Natural(), parquetio.Partial(), parquetio.Where("a", "<", parquetio.Column("b")),
 			parquetio.AnyOf(parquetio.Where("a", "=", 1), parquetio.AllOf(parquetio.Where("a", "=", 2), parquetio.Where("b", "prefix", "c")))),
-		describeSource(t, textio.ReadWith, []textio.Option{textio.OnlyNewFiles()}),
-		describeSource(t, fileio.Read, []fileio.Option{fileio.OnlyNewFiles()}),
-		describeSource(t, csvio.Read[row], []csvio.Option{csvio.OnlyNewFiles()}),
-		describeSource(t, jsonio.ReadWith[row], []jsonio.Option{jsonio.OnlyNewFiles()}),
-		describeSource(t, arrowio.ReadWith[row], []arrowio.Option{arrowio.OnlyNewFiles()}),
-		describeSource(t, parquetio.Read[row], []parquetio.Option{parquetio.OnlyNewFiles()}),
+		describeSource(t, textio.ReadWith, []textio.Option{source.OnlyNewFiles()}),
+		describeSource(t, fileio.Read, []fileio.Option{source.OnlyNewFiles()}),
+		describeSource(t, csvio.Read[row], []csvio.Option{source.OnlyNewFiles()}),
+		describeSource(t, jsonio.ReadWith[row], []jsonio.Option{source.OnlyNewFiles()}),
+		describeSource(t, arrowio.ReadWith[row], []arrowio.Option{source.OnlyNewFiles()}),
+		describeSource(t, parquetio.Read[row], []parquetio.Option{source.OnlyNewFiles()}),
 	} {
 		all = append(all, text...)
 	}
-	compare(t, "testdata/results/source_options.txt", all)
+	compare(t, "testdata/source_options.txt", all)
 }

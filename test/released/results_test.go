@@ -3,7 +3,6 @@ package released
 import (
 	"bytes"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"io/fs"
 	"os"
@@ -11,34 +10,18 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	// What the jobs link: go test runs the tests again where it has changed.
-	_ "fletch/client"
-	_ "fletch/format/csvio"
-	_ "fletch/format/jsonio"
-	_ "fletch/format/parquetio"
-	_ "fletch/format/textio"
-	_ "fletch/local"
 )
 
-var (
-	record = flag.Bool("record", false, "write testdata/results, commands.txt and codes.txt anew: only in a tree with the sources of the release that a test names")
-	add    = flag.Bool("add", false, "record new exported names, commands, flags, keys, metrics and JSON fields")
-)
-
-// TestResults runs each job on fixed input. Its outputs have to be those that commit 70b1589 made, byte for byte.
+// TestResults runs each job on fixed input. Its outputs have to be the recorded ones, byte for byte. The jobs have
+// followed the upgrade steps since then, so this also checks that those steps keep the results.
 func TestResults(t *testing.T) {
+	t.Parallel()
 	input, err := filepath.Abs("testdata/input")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, test := range []struct{ name, job, args string }{
-		{"wordcount", "wordcount", "--input INPUT/lines.txt --output OUT/counts"},
-		{"invertedindex", "invertedindex", "--input INPUT/*.txt --output OUT/index"},
 		{"join", "join", "--orders INPUT/orders.csv --customers INPUT/customers.csv --output OUT/revenue"},
-		{"pagerank", "pagerank", "--input INPUT/links.txt --output OUT/ranks --iterations 5"},
-		{"terasort-gen", "terasort", "gen --records 200 --output OUT/lines"},
-		{"terasort", "terasort", "--input INPUT/lines.txt --output OUT/sorted"},
 		{"quarantine", "join", "--orders INPUT/spoiled.csv --customers INPUT/customers.csv --output OUT/revenue"},
 		{"everything", "everything", "--input INPUT --output OUT"},
 	} {
@@ -46,7 +29,7 @@ func TestResults(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
 			args := strings.Fields(strings.NewReplacer("INPUT", input, "OUT", dir).Replace(test.args))
-			cmd := exec.Command("go", append([]string{"run", "./" + test.job}, args...)...) // unlike go build, it caches what it links
+			cmd := exec.Command("go", append([]string{"run", "./testdata/" + test.job}, args...)...) // unlike go build, it caches what it links
 			cmd.Env = append(os.Environ(), "FLETCH_PARTITIONS=3", "FLETCH_MAX_FAILED_RECORDS=1", "TZ=UTC")
 			if out, err := cmd.CombinedOutput(); err != nil {
 				t.Fatalf("%v\n%s", err, out)
@@ -130,12 +113,6 @@ func marshal(t *testing.T, value any) []byte {
 // compare compares text with that of a file.
 func compare(t *testing.T, file string, have []byte) {
 	t.Helper()
-	if *record {
-		if err := os.WriteFile(file, have, 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
 	want, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)

@@ -52,8 +52,8 @@ func Job(args []string) (*engine.Job, error) {
 		return engine.Pair(o.Key, revenue{Orders: 1, Cents: o.Value.Cents})
 	})
 	totals := engine.Reduce(amounts, revenue.plus)
-	all := engine.Map(engine.LeftJoin(customers, totals), func(j engine.KV[int64, engine.Joined[customer, engine.Optional[revenue]]]) sales {
-		return engine.Pair(j.Value.Left, j.Value.Right.Value) // a customer without orders has the revenue of zero
+	all := engine.LeftJoinOn(customers, totals, sameKey, func(c engine.KV[int64, customer], total engine.Optional[engine.KV[int64, revenue]]) sales {
+		return engine.Pair(c.Value, total.Value.Value) // a customer without orders has the revenue of zero
 	})
 	// The order of a join has no meaning. No two rows are alike in all that these are sorted by.
 	csvio.Write(engine.SortBy(all,
@@ -63,9 +63,14 @@ func Job(args []string) (*engine.Job, error) {
 
 	// All that is asked of the customers is which there are.
 	known := engine.Map(customers, func(c engine.KV[int64, customer]) engine.KV[int64, struct{}] { return engine.Pair(c.Key, struct{}{}) })
-	unknown := engine.Map(engine.AntiJoin(orders, known), func(o engine.KV[int64, order]) order { return o.Value })
+	unknown := engine.Map(engine.AntiJoinOn(orders, known, sameKey), func(o engine.KV[int64, order]) order { return o.Value })
 	csvio.Write(engine.SortBy(unknown, engine.Asc(func(o order) order { return o })), *output+"-unknown")
 	return job, nil
+}
+
+// sameKey is the condition of a join of KVs.
+func sameKey[K, V, W any](l *engine.KV[K, V], r *engine.KV[K, W]) engine.Match {
+	return engine.Equal(&l.Key, &r.Key)
 }
 
 func main() { local.Main(Job) }

@@ -1,4 +1,4 @@
-// Package main uses every operator, option, source and sink that commit 70b1589 exported. Each result is a separate output.
+// Package main uses many operators, options, sources and sinks. Each result is a separate output.
 package main
 
 import (
@@ -16,10 +16,12 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
+	"fletch/engine/agg"
 	"fletch/engine/batch"
 	"fletch/engine/plan"
 	"fletch/format/csvio"
 	"fletch/format/jsonio"
+	"fletch/format/source"
 	"fletch/format/textio"
 	"fletch/local"
 )
@@ -51,8 +53,10 @@ func (spread) Add(acc *bounds, v int64) {
 }
 
 func (s spread) Merge(acc *bounds, other bounds) {
-	s.Add(acc, other.Min)
-	s.Add(acc, other.Max)
+	if other.Seen {
+		s.Add(acc, other.Min)
+		s.Add(acc, other.Max)
+	}
 }
 
 func (spread) Finish(acc bounds) int64 { return acc.Max - acc.Min }
@@ -110,6 +114,25 @@ func sorted[T any](in engine.Dataset[T]) engine.Dataset[string] {
 	return engine.SortBy(text(in), engine.Asc(func(s string) string { return s }))
 }
 
+// sameKey is the condition of a join of KVs.
+func sameKey[K, V, W any](l *engine.KV[K, V], r *engine.KV[K, W]) engine.Match {
+	return engine.Equal(&l.Key, &r.Key)
+}
+
+// joined is the text of a join's result.
+func joined(key string, left, right any) string { return fmt.Sprintf("{%v {%v %v}}", key, left, right) }
+
+func valueOf[K, V any](kv engine.Optional[engine.KV[K, V]]) engine.Optional[V] {
+	return engine.Optional[V]{Value: kv.Value.Value, Valid: kv.Valid}
+}
+
+// byKey aggregates the values of each key with one column.
+func byKey[K, V, R any](in engine.Dataset[engine.KV[K, V]], column func(*R, *V) agg.Column) engine.Dataset[engine.KV[K, R]] {
+	return engine.Summarize(in, func(kv *engine.KV[K, V], r *engine.KV[K, R]) agg.Columns {
+		return agg.Columns{agg.Key(&r.Key, &kv.Key), column(&r.Value, &kv.Value)}
+	})
+}
+
 // everything is the job with what its parts share.
 type everything struct {
 	job           *engine.Job
@@ -154,7 +177,7 @@ func (e *everything) formats() {
 		return fmt.Sprint(filepath.Base(l.File), l.Offset, l.Text)
 	})))
 
-	e.sales = csvio.Read[sale](e.job, e.input+"/sales.csv", csvio.Delimiter(';'), csvio.Also(e.input+"/more.csv"))
+	e.sales = csvio.Read[sale](e.job, e.input+"/sales.csv", csvio.Delimiter(';'), source.Also(e.input+"/more.csv"))
 	csvio.Write(e.sales, filepath.Join(e.output, "sales"))
 	jsonio.Write(e.sales, filepath.Join(e.output, "json"))
 	bare := csvio.Read[row](e.job, e.input+"/bare.csv", csvio.NoHeader())
@@ -169,12 +192,12 @@ func (e *everything) aggregates() {
 	e.write("count", text(engine.Count(e.words)))
 	e.write("count-unordered", sorted(engine.Count(e.words, engine.Unordered())))
 	e.write("distinct", text(engine.Distinct(e.words)))
-	e.write("sum", text(engine.Sum(e.amounts)))
-	e.write("min", text(engine.Min(e.amounts)))
-	e.write("max", text(engine.Max(e.amounts)))
-	e.write("mean", text(engine.Mean(rates)))
+	e.write("sum", text(byKey(e.amounts, agg.Sum)))
+	e.write("min", text(byKey(e.amounts, agg.Min)))
+	e.write("max", text(byKey(e.amounts, agg.Max)))
+	e.write("mean", text(byKey(rates, agg.Mean)))
 	e.write("reduce", text(engine.Reduce(e.byLength, func(a, b string) string { return a + "," + b })))
-	e.write("aggregate", text(engine.Aggregate[string, int64, bounds, int64](e.amounts, spread{})))
+	e.write("aggregate", text(byKey(e.amounts, func(into, of *int64) agg.Column { return agg.Fold(into, of, spread{}) })))
 }
 
 func (e *everything) groups() {
@@ -198,12 +221,22 @@ func (e *everything) joins() {
 	kinds := engine.FromSlice(e.job, []engine.KV[string, string]{
 		engine.Pair("Oslo", "north"), engine.Pair("Rome", "south"), engine.Pair("Rome", "old"), engine.Pair("Bern", "small"),
 	})
-	e.write("join", sorted(engine.Join(e.amounts, kinds)))
-	e.write("left", sorted(engine.LeftJoin(e.amounts, kinds)))
-	e.write("right", sorted(engine.RightJoin(e.amounts, kinds)))
-	e.write("full", sorted(engine.FullJoin(e.amounts, kinds)))
-	e.write("semi", sorted(engine.SemiJoin(e.amounts, kinds)))
-	e.write("anti", sorted(engine.AntiJoin(e.amounts, kinds)))
+	type amount = engine.KV[string, int64]
+	type kind = engine.KV[string, string]
+	e.write("join", sorted(engine.JoinOn(e.amounts, kinds, sameKey, func(a amount, k kind) string {
+		return joined(a.Key, a.Value, k.Value)
+	})))
+	e.write("left", sorted(engine.LeftJoinOn(e.amounts, kinds, sameKey, func(a amount, k engine.Optional[kind]) string {
+		return joined(a.Key, a.Value, valueOf(k))
+	})))
+	e.write("right", sorted(engine.LeftJoinOn(kinds, e.amounts, sameKey, func(k kind, a engine.Optional[amount]) string {
+		return joined(k.Key, valueOf(a), k.Value)
+	})))
+	e.write("full", sorted(engine.FullJoinOn(e.amounts, kinds, sameKey, func(a engine.Optional[amount], k engine.Optional[kind]) string {
+		return joined(cmp.Or(a.Value.Key, k.Value.Key), valueOf(a), valueOf(k))
+	})))
+	e.write("semi", sorted(engine.SemiJoinOn(e.amounts, kinds, sameKey)))
+	e.write("anti", sorted(engine.AntiJoinOn(e.amounts, kinds, sameKey)))
 	e.write("cogroup", engine.CoGroup(e.amounts, kinds, func(city string, a iter.Seq[int64], k iter.Seq[string]) iter.Seq[string] {
 		return slices.Values([]string{fmt.Sprint(city, slices.Collect(a), slices.Collect(k))})
 	}))

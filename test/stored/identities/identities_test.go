@@ -1,4 +1,6 @@
-package released
+// Package identities checks that jobs have the idempotency keys and the fingerprints that releases have stored. The
+// files in testdata were recorded with commit 39442aeb, and never change.
+package identities
 
 import (
 	"bytes"
@@ -12,7 +14,7 @@ import (
 	"testing"
 )
 
-// TestIdentities checks that idempotency keys and the fingerprints of checkpoints are those of commit 39442aeb. Both depend on the nodes
+// TestIdentities checks that idempotency keys and the fingerprints of checkpoints are the recorded ones. Both depend on the nodes
 // that operators add to the graph. With other keys, a service repeats what a job has already asked for. With other fingerprints, a job can't
 // be resumed after an upgrade.
 func TestIdentities(t *testing.T) {
@@ -22,7 +24,7 @@ func TestIdentities(t *testing.T) {
 		t.Fatal(err)
 	}
 	program := filepath.Join(dir, "identities")
-	if out, err := exec.Command("go", "run", "-exec=cp", "./identities", program).CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "run", "-exec=cp", "./testdata/job", program).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	cmd := exec.Command(program, "--input", "input") // relative, because the arguments are part of a fingerprint
@@ -36,8 +38,8 @@ func TestIdentities(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	compare(t, "testdata/results/keys.txt", keys)
-	compare(t, "testdata/results/fingerprints.txt", fingerprints(t, filepath.Join(dir, "checkpoints/fletch-run")))
+	compare(t, "testdata/keys.txt", keys)
+	compare(t, "testdata/fingerprints.txt", fingerprints(t, filepath.Join(dir, "checkpoints/fletch-run")))
 }
 
 // fingerprints returns those in the record of a run, one on each line, without the hashes of input files.
@@ -62,4 +64,25 @@ func fingerprints(t *testing.T, file string) []byte {
 		all = fmt.Appendf(all, "%s %s", name, marshal(t, parts))
 	}
 	return all
+}
+
+func marshal(t *testing.T, value any) []byte {
+	t.Helper()
+	text, err := json.Marshal(value)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return append(text, '\n')
+}
+
+// compare compares text with that of a file.
+func compare(t *testing.T, file string, have []byte) {
+	t.Helper()
+	want, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !bytes.Equal(have, want) {
+		t.Errorf("%s differs from\n%s", file, have)
+	}
 }
