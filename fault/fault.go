@@ -66,11 +66,6 @@ func Permanentf(format string, args ...any) error {
 	return WithClass(Permanent, fmt.Errorf(format, args...))
 }
 
-// As returns err with class c, or nil if err is nil.
-//
-// Deprecated: Use WithClass.
-func As(c Class, err error) error { return WithClass(c, err) }
-
 // ClassOf returns the class of err. The end of a context is Cancelled. An expired deadline is not, because nothing
 // requested it.
 func ClassOf(err error) Class {

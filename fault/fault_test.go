@@ -51,16 +51,6 @@ func TestWithClassKeepsTheError(t *testing.T) {
 	}
 }
 
-func TestAs(t *testing.T) {
-	cause := errors.New("bad input")
-	if err := As(User, cause); ClassOf(err) != User || !errors.Is(err, cause) || err.Error() != "bad input" {
-		t.Errorf("As(User, %q) = %q of class %v", cause, err, ClassOf(err))
-	}
-	if err := As(User, nil); err != nil {
-		t.Errorf("As(User, nil) = %v", err)
-	}
-}
-
 func TestClassString(t *testing.T) {
 	seen := make(map[string]bool)
 	for c := Retryable; c <= Permanent; c++ {

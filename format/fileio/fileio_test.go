@@ -334,7 +334,8 @@ func TestSlicesOfContentDoNotKeepAllFiles(t *testing.T) {
 			return engine.TopN(in, files, engine.Asc(func(f found) string { return f.Key }))
 		},
 		"lookup": func(in engine.Dataset[found]) engine.Dataset[found] {
-			return engine.AntiJoin(in, engine.FromSlice(in.Job(), []found{{Key: "none"}}))
+			sameKey := func(f *found, key *string) engine.Match { return engine.Equal(&f.Key, key) }
+			return engine.AntiJoinOn(in, engine.FromSlice(in.Job(), []string{"none"}), sameKey)
 		},
 		"batches": func(in engine.Dataset[found]) engine.Dataset[found] {
 			return engine.MapBatches[found, found](in, func(_ *engine.Task, rec arrow.Record) (arrow.Record, error) { rec.Retain(); return rec, nil })

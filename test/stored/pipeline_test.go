@@ -12,6 +12,7 @@ import (
 	"fletch/engine"
 	"fletch/format/jsonio"
 	"fletch/format/sink"
+	sourceopt "fletch/format/source"
 	"fletch/local"
 	"fletch/storage/object"
 	"fletch/test/stored/internal/fixture"
@@ -53,7 +54,7 @@ var sources = map[string]source{
 
 func newFiles(dir string) func(*engine.Job) engine.Dataset[row] {
 	return func(job *engine.Job) engine.Dataset[row] {
-		return jsonio.ReadWith[row](job, dir, jsonio.OnlyNewFiles())
+		return jsonio.ReadWith[row](job, dir, sourceopt.OnlyNewFiles())
 	}
 }
 

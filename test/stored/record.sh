@@ -51,6 +51,10 @@ for file in since_*_test.go; do
 		rm "$tests/$file"
 	fi
 done
+if predates 1.9; then
+	# Each format has its own options there.
+	sed -i -e '/"fletch\/format\/source"/d' -e 's/sourceopt\./jsonio./' "$tests/pipeline_test.go"
+fi
 packages=(. masters)
 if predates 1.10; then
 	packages=(.)

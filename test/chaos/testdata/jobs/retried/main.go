@@ -13,6 +13,7 @@ import (
 	"fletch/engine/httpcall"
 	"fletch/format/jsonio"
 	"fletch/format/sink"
+	"fletch/format/source"
 	"fletch/local"
 	_ "fletch/storage/s3"
 )
@@ -39,7 +40,7 @@ func Job(args []string) (*engine.Job, error) {
 	case "files":
 		records = jsonio.Read[record](job, *input)
 	case "new":
-		records = jsonio.ReadWith[record](job, *input, jsonio.OnlyNewFiles())
+		records = jsonio.ReadWith[record](job, *input, source.OnlyNewFiles())
 	default:
 		records = postgres.Read[record](job, *db, postgres.Table("input"))
 	}
