@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"cmp"
 	"reflect"
 	"slices"
 	"unsafe"
@@ -18,7 +17,7 @@ import (
 )
 
 // Aggregator folds the values of a key into an accumulator of type A, and the accumulator into a result. The zero value of A is the empty
-// accumulator. [agg.Fold] makes an Aggregator a column of [Summarize].
+// accumulator, which Merge must accept. [agg.Fold] makes an Aggregator a column of [Summarize].
 //
 // Accumulators cross the shuffle, so A must be a type that records can have. Values are folded within each map task, and the accumulators
 // are then merged in the order of the tasks. A field of A with the tag `fletch:"-"` is zero after the shuffle. It may be a cache that Merge
@@ -40,8 +39,6 @@ type aggregation struct {
 	selects  bool // it returns one of its values, so it rounds no floats
 	fold     aggregate.Fold
 	acc, out reflect.Type
-	// value stores the result of an accumulator as the value of a KV. If it is nil, that is the accumulator.
-	value func(value, acc unsafe.Pointer)
 }
 
 // aggregate adds the exchange of an aggregation. X says where keys and values are, and how results are finished.
@@ -100,12 +97,11 @@ func (in dataset) aggregatePairs(kv reflect.Type, a aggregation, opts []Option) 
 	return in.aggregateTo(kv.Field(0).Type, batch.KeyField{Offset: value.Offset, Type: value.Type}, a, opts)
 }
 
-// aggregateTo aggregates a field of records that begin with their key. The results are KVs.
+// aggregateTo aggregates a field of records that begin with their key. The results are KVs of keys and accumulators.
 func (in dataset) aggregateTo(keyType reflect.Type, value batch.KeyField, a aggregation, opts []Option) dataset {
-	key, offset, finish := []batch.KeyField{{Type: keyType}}, a.out.Field(1).Offset, a.value
-	if finish == nil {
-		finish = layout.Of(a.acc).Copy
-	}
+	key := []batch.KeyField{{Type: keyType}}
+	offset := a.out.Field(1).Offset
+	finish := layout.Of(a.acc).Copy
 	return in.aggregate(a, &aggregate.Keyed{
 		Key: key, Value: value, OutKey: key, Finish: func(result, acc unsafe.Pointer) { finish(unsafe.Add(result, offset), acc) },
 	}, opts)
@@ -137,25 +133,6 @@ func (in dataset) reduce(kv reflect.Type, reducing aggregate.Fold, isGiven bool,
 func reduction(op string, kv reflect.Type, reducing aggregate.Fold) aggregation {
 	return aggregation{op: op, fold: reducing, acc: kv.Field(1).Type, out: kv}
 }
-
-// Aggregate folds the values of each key with an aggregator.
-//
-// Aggregate is the older form, and keeps working. In new code, use [Summarize], and pass the same aggregator to [agg.Fold]. Its Merge must
-// then accept empty accumulators:
-//
-//	engine.Summarize(sales, func(s *sale, r *report) agg.Columns {
-//		return agg.Columns{agg.Key(&r.Country, &s.Country), agg.Fold(&r.Spread, &s.Total, aggregator)}
-//	})
-func Aggregate[K, V, A, R any](in Dataset[KV[K, V]], agg Aggregator[V, A, R], opts ...Option) Dataset[KV[K, R]] {
-	acc := reflect.TypeFor[A]()
-	return Dataset[KV[K, R]]{d: in.d.aggregatePairs(reflect.TypeFor[KV[K, V]](), aggregation{
-		op: "Aggregate", wrong: cmp.Or(given(agg != nil), fold.CheckAccumulator(acc)), must: mergeMust, acc: acc, out: reflect.TypeFor[KV[K, R]](),
-		fold:  aggregate.Aggregating[V, A](agg),
-		value: func(value, acc unsafe.Pointer) { *(*R)(value) = agg.Finish(*(*A)(acc)) },
-	}, opts)}
-}
-
-const mergeMust = "Merge must make of two accumulators what Add makes of the values of both (a sketch that approximates need not: leave the check off)"
 
 // Count returns each distinct record with the number of its occurrences.
 func Count[T any](in Dataset[T], opts ...Option) Dataset[KV[T, int64]] {

@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine"
+	"fletch/engine/agg"
 	"fletch/internal/plan"
 	"fletch/local"
 )
@@ -89,7 +90,7 @@ func TestBroadcastOfItself(t *testing.T) {
 	if report.Counters["records"] != n || len(report.Stages) != 4 || report.Stages[2].Metrics.RowsIn != n || report.Stages[2].Metrics.RowsOut == 0 {
 		t.Errorf("%v, %+v", report.Counters, report.Stages)
 	}
-	got := collect(t, engine.Sum(engine.KeyBy(out, func(int64) bool { return true })))
+	got := collect(t, byKey(engine.KeyBy(out, func(int64) bool { return true }), agg.Sum))
 	if want := int64(n*(n-1)/2 + n*(2*n-3)); len(got) != 1 || got[0].Value != want {
 		t.Errorf("the sum is %v, want %d", got, want)
 	}
@@ -103,7 +104,7 @@ func TestBroadcastMistakes(t *testing.T) {
 	engine.Broadcast(in, in, pairs)
 	err := fmt.Sprint(job.Err())
 	for _, want := range []string{
-		"Broadcast (engine/broadcast_test.go:101): the function is nil", "Broadcast (engine/broadcast_test.go:102): the small dataset belongs to another job",
+		"Broadcast (engine/broadcast_test.go:102): the function is nil", "Broadcast (engine/broadcast_test.go:103): the small dataset belongs to another job",
 	} {
 		if !strings.Contains(err, want) {
 			t.Errorf("%s: want %q", err, want)

@@ -20,6 +20,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine"
+	"fletch/engine/agg"
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/plan"
@@ -45,7 +46,9 @@ func (folder[A]) Merge(*A, A)    {}
 func (folder[A]) Finish(A) int64 { return 0 }
 
 func fold[A any](job *engine.Job) {
-	engine.Aggregate(engine.KeyBy(engine.Range(job, 0, 1), func(n int64) int64 { return n }), folder[A]{})
+	engine.Summarize(engine.Range(job, 0, 1), func(n, r *int64) agg.Columns {
+		return agg.Columns{agg.Fold(r, n, folder[A]{})}
+	})
 }
 
 // TestMistakes lists what can be wrong with a graph. Every error has the file and line of the operator.
@@ -97,7 +100,7 @@ func TestMistakes(t *testing.T) {
 			sum float64 `fletch:"-"`
 			n   float64 `fletch:"-"`
 		}], "export sum, without the tag"},
-		{"accumulator without a column", fold[struct{ Sum chan int }], "field Value.Sum has type chan int"},
+		{"accumulator without a column", fold[struct{ Sum chan int }], ".Sum has type chan int"},
 		{"nothing written", func(job *engine.Job) { one(job) }, "writes nothing"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -282,8 +285,8 @@ func TestEmptyInputs(t *testing.T) {
 	if got := collect(t, empty); len(got) != 0 {
 		t.Errorf("FromSlice: %v", got)
 	}
-	if got := collect(t, engine.Sum(empty)); len(got) != 0 {
-		t.Errorf("Sum: %v", got)
+	if got := collect(t, byKey(empty, agg.Sum)); len(got) != 0 {
+		t.Errorf("Summarize: %v", got)
 	}
 	group := engine.GroupByKey(empty, func(string, iter.Seq[int]) iter.Seq[int] { return slices.Values([]int{1}) })
 	if got := collect(t, group); len(got) != 0 {

@@ -36,7 +36,7 @@ func stagesOf[T any](t *testing.T, d engine.Dataset[T], to plan.Location) []plan
 // TestPositionsAfterAJoin checks that readers start over if a join that runs again may give its records other positions.
 func TestPositionsAfterAJoin(t *testing.T) {
 	pairs := engine.KeyBy(engine.Range(engine.NewJob("positions"), 0, 10), func(i int64) int64 { return i })
-	joined := engine.Keys(engine.Join(pairs, pairs))
+	joined := joinedKeys(pairs, pairs)
 	for name, c := range map[string]struct {
 		stages []plan.Spec
 		want   bool

@@ -151,35 +151,6 @@ func ExampleReduce() {
 	// {6 violet}
 }
 
-// spread aggregates integers to the distance between the least and the greatest.
-type spread struct{}
-
-type bounds struct {
-	Some     bool
-	Min, Max int64
-}
-
-func (spread) Add(acc *bounds, v int64) { spread{}.Merge(acc, bounds{true, v, v}) }
-
-func (spread) Merge(acc *bounds, o bounds) {
-	if !acc.Some {
-		*acc = o
-	} else if o.Some {
-		acc.Min, acc.Max = min(acc.Min, o.Min), max(acc.Max, o.Max)
-	}
-}
-
-func (spread) Finish(acc bounds) int64 { return acc.Max - acc.Min }
-
-func ExampleAggregate() {
-	job := engine.NewJob("example")
-	byDigit := engine.KeyBy(engine.Range(job, 0, 25), func(n int64) int64 { return n % 10 })
-	show(engine.Filter(engine.Aggregate(byDigit, spread{}), func(kv engine.KV[int64, int64]) bool { return kv.Key > 3 && kv.Key < 6 }))
-	// Output:
-	// {4 20}
-	// {5 10}
-}
-
 func ExampleCount() {
 	job := engine.NewJob("example")
 	show(engine.Count(engine.FlatMap(engine.FromSlice(job, poem), strings.FieldsSeq)))
@@ -191,40 +162,6 @@ func ExampleCount() {
 	// {rose 3}
 	// {the 3}
 	// {violet 1}
-}
-
-func sales(job *engine.Job) engine.Dataset[engine.KV[string, float64]] {
-	return engine.FromSlice(job, []engine.KV[string, float64]{
-		engine.Pair("tea", 2.5), engine.Pair("coffee", 3.0), engine.Pair("tea", 1.5), engine.Pair("coffee", 4.0),
-	})
-}
-
-func ExampleSum() {
-	show(engine.Sum(sales(engine.NewJob("example"))))
-	// Output:
-	// {coffee 7}
-	// {tea 4}
-}
-
-func ExampleMin() {
-	show(engine.Min(sales(engine.NewJob("example"))))
-	// Output:
-	// {coffee 3}
-	// {tea 1.5}
-}
-
-func ExampleMax() {
-	show(engine.Max(sales(engine.NewJob("example"))))
-	// Output:
-	// {coffee 4}
-	// {tea 2.5}
-}
-
-func ExampleMean() {
-	show(engine.Mean(sales(engine.NewJob("example"))))
-	// Output:
-	// {coffee 3.5}
-	// {tea 2}
 }
 
 func ExampleGroupByKey() {
@@ -398,7 +335,7 @@ func ExampleJob_Err() {
 	job := engine.NewJob("example")
 	engine.Distinct(engine.Map(engine.Range(job, 0, 3), func(n int64) struct{ F func() } { return struct{ F func() }{} }))
 	fmt.Println(strings.Split(job.Err().Error(), "\n")[0])
-	// Output: Map (engine/example_test.go:399): type struct { F func() }: field F has type func(), which is not supported, because its values mean nothing in another process; leave it out with the tag `fletch:"-"`
+	// Output: Map (engine/example_test.go:336): type struct { F func() }: field F has type func(), which is not supported, because its values mean nothing in another process; leave it out with the tag `fletch:"-"`
 }
 
 // Broadcast suits lookups that are not by equal keys. For equal keys, use JoinOn.
@@ -482,63 +419,6 @@ func orders(job *engine.Job) engine.Dataset[engine.KV[string, string]] {
 
 func cities(job *engine.Job) engine.Dataset[engine.KV[string, string]] {
 	return engine.FromSlice(job, []engine.KV[string, string]{engine.Pair("ann", "Oslo"), engine.Pair("eve", "Rome")})
-}
-
-func ExampleJoin() {
-	job := engine.NewJob("example")
-	show(engine.Join(orders(job), cities(job)))
-	// Unordered output:
-	// {ann {tea Oslo}}
-	// {ann {jam Oslo}}
-}
-
-func ExampleLeftJoin() {
-	job := engine.NewJob("example")
-	joined := engine.LeftJoin(orders(job), cities(job))
-	show(engine.Map(joined, func(kv engine.KV[string, engine.Joined[string, engine.Optional[string]]]) string {
-		if city := kv.Value.Right; city.Valid {
-			return kv.Value.Left + " to " + city.Value
-		}
-		return kv.Value.Left + " to nowhere"
-	}))
-	// Unordered output:
-	// tea to Oslo
-	// jam to Oslo
-	// rye to nowhere
-}
-
-func ExampleRightJoin() {
-	job := engine.NewJob("example")
-	show(engine.RightJoin(orders(job), cities(job)))
-	// Unordered output:
-	// {ann {{tea true} Oslo}}
-	// {ann {{jam true} Oslo}}
-	// {eve {{ false} Rome}}
-}
-
-func ExampleFullJoin() {
-	job := engine.NewJob("example")
-	show(engine.FullJoin(orders(job), cities(job)))
-	// Unordered output:
-	// {ann {{tea true} {Oslo true}}}
-	// {ann {{jam true} {Oslo true}}}
-	// {bob {{rye true} { false}}}
-	// {eve {{ false} {Rome true}}}
-}
-
-func ExampleSemiJoin() {
-	job := engine.NewJob("example")
-	show(engine.SemiJoin(orders(job), cities(job)))
-	// Unordered output:
-	// {ann tea}
-	// {ann jam}
-}
-
-func ExampleAntiJoin() {
-	job := engine.NewJob("example")
-	show(engine.AntiJoin(orders(job), cities(job)))
-	// Output:
-	// {bob rye}
 }
 
 // The sum of amounts is exact, and has their places. Summed as float64, ann's would be 0.30000000000000004.

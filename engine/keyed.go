@@ -131,7 +131,13 @@ func CoGroup[K, V, W, U any](
 			}
 		}
 	}
-	return Dataset[U]{d: pairs(left, right).coGroup(reflect.TypeFor[U](), call, f != nil, opts)}
+	in := pairsOf(left.d, right.d, reflect.TypeFor[KV[K, V]](), reflect.TypeFor[KV[K, W]]())
+	return Dataset[U]{d: in.coGroup(reflect.TypeFor[U](), call, f != nil, opts)}
+}
+
+// pairsOf returns two datasets of KVs as inputs with their keys.
+func pairsOf(left, right dataset, leftKV, rightKV reflect.Type) inputs {
+	return inputs{sides: [2]input{{left, leftKV, keyOf(leftKV), nil}, {right, rightKV, keyOf(rightKV), nil}}}
 }
 
 func (in inputs) coGroup(typ reflect.Type, f group.Grouper, isGiven bool, opts []Option) dataset {

@@ -13,12 +13,7 @@ import (
 	"fletch/local"
 )
 
-type (
-	row      = engine.KV[int64, string]
-	inner    = engine.KV[int64, engine.Joined[string, string]]
-	leftRow  = engine.KV[int64, engine.Joined[string, engine.Optional[string]]]
-	rightRow = engine.KV[int64, engine.Joined[engine.Optional[string], string]]
-)
+type row = engine.KV[int64, string]
 
 // shown makes text of what a join returns.
 func shown[T any](in engine.Dataset[T]) engine.Dataset[string] {
@@ -31,14 +26,21 @@ var joins = []struct {
 	look [2]bool // left, right
 	join func(left, right engine.Dataset[row]) engine.Dataset[string]
 }{
-	{"Join", [2]bool{true, true}, func(l, r engine.Dataset[row]) engine.Dataset[string] { return shown[inner](engine.Join(l, r)) }},
-	{"LeftJoin", [2]bool{false, true}, func(l, r engine.Dataset[row]) engine.Dataset[string] { return shown[leftRow](engine.LeftJoin(l, r)) }},
-	{"RightJoin", [2]bool{true, false}, func(l, r engine.Dataset[row]) engine.Dataset[string] {
-		return shown[rightRow](engine.RightJoin(l, r))
+	{"JoinOn", [2]bool{true, true}, func(l, r engine.Dataset[row]) engine.Dataset[string] {
+		return shown(engine.JoinOn(l, r, sameKey, engine.Pair[row, row]))
 	}},
-	{"FullJoin", [2]bool{}, func(l, r engine.Dataset[row]) engine.Dataset[string] { return shown(engine.FullJoin(l, r)) }},
-	{"SemiJoin", [2]bool{false, true}, func(l, r engine.Dataset[row]) engine.Dataset[string] { return shown(engine.SemiJoin(l, r)) }},
-	{"AntiJoin", [2]bool{false, true}, func(l, r engine.Dataset[row]) engine.Dataset[string] { return shown(engine.AntiJoin(l, r)) }},
+	{"LeftJoinOn", [2]bool{false, true}, func(l, r engine.Dataset[row]) engine.Dataset[string] {
+		return shown(engine.LeftJoinOn(l, r, sameKey, engine.Pair[row, engine.Optional[row]]))
+	}},
+	{"FullJoinOn", [2]bool{}, func(l, r engine.Dataset[row]) engine.Dataset[string] {
+		return shown(engine.FullJoinOn(l, r, sameKey, engine.Pair[engine.Optional[row], engine.Optional[row]]))
+	}},
+	{"SemiJoinOn", [2]bool{false, true}, func(l, r engine.Dataset[row]) engine.Dataset[string] {
+		return shown(engine.SemiJoinOn(l, r, sameKey))
+	}},
+	{"AntiJoinOn", [2]bool{false, true}, func(l, r engine.Dataset[row]) engine.Dataset[string] {
+		return shown(engine.AntiJoinOn(l, r, sameKey))
+	}},
 }
 
 // TestJoinsLookUp joins a dataset with a smaller one. Each join that can looks up the smaller one, and shuffles the other one only
@@ -100,7 +102,7 @@ func TestLookupWritesTheSameParts(t *testing.T) {
 			return engine.Map(engine.Range(job, 0, n), func(i int64) row { return engine.Pair(i%5000, fmt.Sprint(i)) })
 		}
 		dir := filepath.Join(t.TempDir(), "out")
-		textio.Write(shown[inner](engine.Join(rows(10<<20/8), rows(40))), dir)
+		textio.Write(shown(engine.JoinOn(rows(10<<20/8), rows(40), sameKey, engine.Pair[row, row])), dir)
 		if _, err := local.Run(t.Context(), job, c.config); err != nil {
 			t.Fatal(err)
 		}

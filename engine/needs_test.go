@@ -35,8 +35,8 @@ func TestRunOn(t *testing.T) {
 		"composite": {func(d numbers) numbers { return onGPU(engine.DistinctBy(engine.Repartition(d, 2), same)) }, "Repartition DistinctBy"},
 		"sort":      {func(d numbers) numbers { return onGPU(engine.SortBy(d, engine.Asc(same))) }, "Range SortBy"},
 		"join": {func(d numbers) numbers {
-			return engine.Keys(onGPU(engine.SemiJoin(engine.KeyBy(engine.Repartition(engine.Range(d.Job(), 0, 1<<30), 2), same), engine.KeyBy(d, same))))
-		}, "Repartition SemiJoin"},
+			return onGPU(engine.SemiJoinOn(engine.Repartition(engine.Range(d.Job(), 0, 1<<30), 2), d, engine.Equal[int64]))
+		}, "Repartition SemiJoinOn"},
 		"call": {func(d numbers) numbers {
 			out, _ := engine.Call(d, func(_ context.Context, i int64) (int64, error) { return i, nil }, engine.CallOptions[int64]{})
 			return onGPU(out)

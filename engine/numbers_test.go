@@ -9,15 +9,16 @@ import (
 	"time"
 
 	"fletch/engine"
+	"fletch/engine/agg"
 	"fletch/local"
 )
 
-// folded returns what a keyed operator makes of values that have one key, or the error. The values are read by several tasks if there are
+// folded returns what an aggregate makes of values that have one key, or the error. The values are read by several tasks if there are
 // many.
-func folded[V, R any](t *testing.T, op func(engine.Dataset[engine.KV[bool, V]], ...engine.Option) engine.Dataset[engine.KV[bool, R]], values ...V) string {
+func folded[V, R any](t *testing.T, column func(into *R, of *V) agg.Column, values ...V) string {
 	t.Helper()
 	in := engine.KeyBy(engine.FromSlice(engine.NewJob("fold"), values), func(V) bool { return true })
-	got, err := local.CollectWith(t.Context(), op(in), local.Config{Check: len(values) < 10})
+	got, err := local.CollectWith(t.Context(), byKey(in, column), local.Config{Check: len(values) < 10})
 	if err != nil {
 		return err.Error()
 	}
@@ -27,9 +28,9 @@ func folded[V, R any](t *testing.T, op func(engine.Dataset[engine.KV[bool, V]], 
 	return fmt.Sprint(got[0].Value)
 }
 
-func checkFolds[V engine.Summable](t *testing.T, sum, least, greatest, mean string, values ...V) {
+func checkFolds[V agg.Number](t *testing.T, sum, least, greatest, mean string, values ...V) {
 	t.Helper()
-	got := []string{folded(t, engine.Sum[bool, V], values...), folded(t, engine.Min[bool, V], values...), folded(t, engine.Max[bool, V], values...), folded(t, engine.Mean[bool, V], values...)}
+	got := []string{folded(t, agg.Sum[V], values...), folded(t, agg.Min[V], values...), folded(t, agg.Max[V], values...), folded(t, agg.Mean[V], values...)}
 	if want := []string{sum, least, greatest, mean}; !slices.Equal(got, want) {
 		t.Errorf("%T: %v, want %v", values, got, want)
 	}
@@ -62,18 +63,18 @@ func TestFoldsOfNumbers(t *testing.T) {
 	checkFolds(t, "3.5", "1", "2.5", "1.75", float32(1), 2.5)
 	checkFolds(t, "NaN", "1", "NaN", "NaN", 1, math.NaN())
 	checkFolds(t, "1m30s", "30s", "1m0s", "4.5e+10", time.Minute, 30*time.Second)
-	checkFolds(t, "0.30", "-0.05", "0.25", "0.1", amount(t, "0.10"), amount(t, "-0.05"), amount(t, "0.25"))
-	if got := folded(t, engine.Sum[bool, float64], math.Copysign(0, -1)); got != "-0" {
+	checkFolds(t, "0.75", "-0.05", "0.70", "0.25", amount(t, "0.10"), amount(t, "-0.05"), amount(t, "0.70"))
+	if got := folded(t, agg.Sum[float64], math.Copysign(0, -1)); got != "-0" {
 		t.Errorf("the sum of -0 is %s", got)
 	}
 }
 
 func TestExtremesOfOtherTypes(t *testing.T) {
 	first, last := time.Unix(1, 5).UTC(), time.Unix(2, 0).UTC()
-	if least, greatest := folded(t, engine.Min[bool, time.Time], last, first), folded(t, engine.Max[bool, time.Time], first, last); least != first.String() || greatest != last.String() {
+	if least, greatest := folded(t, agg.Min[time.Time], last, first), folded(t, agg.Max[time.Time], first, last); least != first.String() || greatest != last.String() {
 		t.Errorf("from %s to %s", least, greatest)
 	}
-	if least, greatest := folded(t, engine.Min[bool, string], "b", "a"), folded(t, engine.Max[bool, string], "a", "b"); least != "a" || greatest != "b" {
+	if least, greatest := folded(t, agg.Min[string], "b", "a"), folded(t, agg.Max[string], "a", "b"); least != "a" || greatest != "b" {
 		t.Errorf("from %s to %s", least, greatest)
 	}
 }
@@ -82,24 +83,24 @@ func TestExtremesOfOtherTypes(t *testing.T) {
 func TestSumTooLarge(t *testing.T) {
 	check := func(what, got, want string) {
 		t.Helper()
-		if !strings.HasPrefix(got, "Sum (engine/numbers_test.go:") || !strings.Contains(got, want) {
+		if !strings.HasPrefix(got, "Summarize (engine/pairs_test.go:") || !strings.Contains(got, want) {
 			t.Errorf("%s: %s", what, got)
 		}
 	}
-	check("int8", folded(t, engine.Sum[bool, int8], 100, 28), "does not fit in int8: Map the values to a wider type first, such as int64")
-	check("negative int16", folded(t, engine.Sum[bool, cents], -32768, -1), "does not fit in int16")
-	check("int32", folded(t, engine.Sum[bool, int32], math.MaxInt32, 1), "does not fit in int32")
-	check("int64", folded(t, engine.Sum[bool, int64], math.MaxInt64, 1), "does not fit in int64: Map the values to a wider type first, such as engine.Decimal[engine.Places0]")
-	check("int", folded(t, engine.Sum[bool, int], math.MinInt, -1), "does not fit in int64")
-	check("uint8", folded(t, engine.Sum[bool, uint8], 255, 1), "does not fit in uint8")
-	check("uint16", folded(t, engine.Sum[bool, uint16], 65535, 1), "does not fit in uint16")
-	check("uint32", folded(t, engine.Sum[bool, uint32], math.MaxUint32, 1), "does not fit in uint32")
-	check("uint64", folded(t, engine.Sum[bool, uint64], math.MaxUint64, 1), "does not fit in uint64")
+	check("int8", folded(t, agg.Sum[int8], 100, 28), "does not fit in int8: Map the values to a wider type first, such as int64")
+	check("negative int16", folded(t, agg.Sum[cents], -32768, -1), "does not fit in int16")
+	check("int32", folded(t, agg.Sum[int32], math.MaxInt32, 1), "does not fit in int32")
+	check("int64", folded(t, agg.Sum[int64], math.MaxInt64, 1), "does not fit in int64: Map the values to a wider type first, such as engine.Decimal[engine.Places0]")
+	check("int", folded(t, agg.Sum[int], math.MinInt, -1), "does not fit in int64")
+	check("uint8", folded(t, agg.Sum[uint8], 255, 1), "does not fit in uint8")
+	check("uint16", folded(t, agg.Sum[uint16], 65535, 1), "does not fit in uint16")
+	check("uint32", folded(t, agg.Sum[uint32], math.MaxUint32, 1), "does not fit in uint32")
+	check("uint64", folded(t, agg.Sum[uint64], math.MaxUint64, 1), "does not fit in uint64")
 	most := amount(t, strings.Repeat("9", 36)+".99")
-	check("decimal", folded(t, engine.Sum[bool, money], most, amount(t, "0.01")), "has more than the 38 digits of a decimal")
+	check("decimal", folded(t, agg.Sum[money], most, amount(t, "0.01")), "has more than the 38 digits of a decimal")
 
 	in := engine.Map(engine.Range(engine.NewJob("merged"), 0, 8<<20), func(n int64) engine.KV[bool, int32] { return engine.Pair(true, int32(500)) })
-	if _, err := local.Collect(t.Context(), engine.Sum(in)); err == nil {
+	if _, err := local.Collect(t.Context(), byKey(in, agg.Sum)); err == nil {
 		t.Error("the merged sum of several tasks is too large, but there is no error")
 	} else {
 		check("merged", err.Error(), "in partition")

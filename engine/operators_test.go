@@ -59,8 +59,8 @@ func TestOrderOfOperators(t *testing.T) {
 			statistic(agg.Median),
 			nodeOf(t, engine.Count(ints)).ID,
 			nodeOf(t, engine.Distinct(floats)).ID,
-			nodeOf(t, engine.Max(floats)).ID,
-			nodeOf(t, engine.Sum(ints)).ID,
+			nodeOf(t, byKey(floats, agg.Max)).ID,
+			nodeOf(t, byKey(ints, agg.Sum)).ID,
 		},
 		plan.UsesOrder: {
 			nodeOf(t, engine.ProcessBatch(ints, 2, func(*engine.Task, []pair, func(int)) error { return nil })).ID,
@@ -84,8 +84,8 @@ func TestOrderOfOperators(t *testing.T) {
 			statistic(agg.Sum),
 			statistic(agg.Mean),
 			statistic(agg.Variance),
-			nodeOf(t, engine.Sum(floats)).ID,
-			nodeOf(t, engine.Mean(ints)).ID,
+			nodeOf(t, byKey(floats, agg.Sum)).ID,
+			nodeOf(t, byKey(ints, agg.Mean)).ID,
 			nodeOf(t, engine.Reduce(points, func(a, b []point) []point { return append(a, b...) })).ID,
 		},
 		plan.LosesOrder: {
@@ -94,9 +94,6 @@ func TestOrderOfOperators(t *testing.T) {
 			nodeOf(t, engine.FullJoinOn(ints, ints, on, func(_, _ engine.Optional[pair]) int { return 0 })).ID,
 			nodeOf(t, engine.SemiJoinOn(ints, ints, on)).ID,
 			nodeOf(t, engine.AntiJoinOn(ints, ints, on)).ID,
-			nodeOf(t, engine.Join(ints, ints)).ID,
-			nodeOf(t, engine.FullJoin(ints, ints)).ID,
-			nodeOf(t, engine.AntiJoin(ints, ints)).ID,
 		},
 	}
 	nodes := graphTo(t, ints, plan.Location{}).Nodes

@@ -53,7 +53,7 @@ func TestSortByRunsFunctionsOnce(t *testing.T) {
 		"gzip":           func(job *engine.Job) numbers { return numbersIn(t, job, "a.txt.gz", 1000, 1) },
 		"range":          func(job *engine.Job) numbers { return engine.Range(job, 0, 300_000) },
 		"count":          func(job *engine.Job) numbers { return engine.Keys(engine.Count(engine.Range(job, 0, 1000))) },
-		"join":           func(job *engine.Job) numbers { return engine.Keys(engine.Join(keyed(job, 3000), keyed(job, 1000))) },
+		"join":           func(job *engine.Job) numbers { return joinedKeys(keyed(job, 3000), keyed(job, 1000)) },
 		"sort": func(job *engine.Job) numbers {
 			return engine.SortBy(engine.Range(job, 0, 1000), engine.Desc(func(n int64) int64 { return n }))
 		},

@@ -201,6 +201,5 @@ func noFunc(int64) func() { return nil }
 
 func joinAcrossJobs(job *engine.Job) {
 	other := engine.NewJob("other")
-	byKey := func(n int64) int64 { return n }
-	engine.Join(engine.KeyBy(engine.Range(job, 0, 1), byKey), engine.KeyBy(engine.Range(other, 0, 1), byKey))
+	engine.SemiJoinOn(engine.Range(job, 0, 1), engine.Range(other, 0, 1), engine.Equal[int64])
 }

@@ -37,6 +37,9 @@ const summarizeAdvice = "to test values, use agg.If(in, func(in %v) bool { ... }
 	"to aggregate several fields, use agg.Fold(&result.Field, in, aggregator); " +
 	"to compute a value or set a field, use a Map before or after Summarize"
 
+const mergeMust = "Merge must make of two accumulators what Add makes of the values of both " +
+	"(a sketch that approximates need not: leave the check off)"
+
 // inJob spells a type as a job's main package does.
 func inJob(t reflect.Type) string { return strings.TrimPrefix(t.String(), "main.") }
 

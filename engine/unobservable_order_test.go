@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"fletch/engine"
+	"fletch/engine/agg"
 	"fletch/local"
 )
 
@@ -33,7 +34,7 @@ func TestUnobservableOrder(t *testing.T) {
 	}{
 		{"nothing", func(in engine.Dataset[kv]) engine.Dataset[kv] { return in }, true},
 		{"a count", counted, false},
-		{"a sum", func(in engine.Dataset[kv]) engine.Dataset[kv] { return engine.Sum(in) }, false},
+		{"a sum", func(in engine.Dataset[kv]) engine.Dataset[kv] { return byKey(in, agg.Sum) }, false},
 		{"groups", func(in engine.Dataset[kv]) engine.Dataset[kv] { return engine.GroupByKey(in, values) }, true},
 		{"a sample", func(in engine.Dataset[kv]) engine.Dataset[kv] { return counted(engine.Sample(in, 1, 1)) }, true},
 		{"a count and the same", func(in engine.Dataset[kv]) engine.Dataset[kv] { return engine.Distinct(engine.Union(counted(in), in)) }, false},

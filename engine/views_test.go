@@ -83,8 +83,9 @@ func TestOperatorsKeepNoBatchesOfRareRecords(t *testing.T) {
 		"SortBy":      func(in textDataset) textDataset { return engine.SortBy(in, engine.Asc(same)) },
 		"TopN":        func(in textDataset) textDataset { return engine.TopN(in, 1000, engine.Asc(same)) },
 		"Pipe":        func(in textDataset) textDataset { return engine.Pipe(in, "cat") },
-		"FullJoin": func(in textDataset) textDataset {
-			return keys(engine.FullJoin(pairs(in), pairs(engine.FromSlice(in.Job(), []string{"a"}))))
+		"FullJoinOn": func(in textDataset) textDataset {
+			either := func(l, r engine.Optional[string]) string { return max(l.Value, r.Value) }
+			return engine.FullJoinOn(in, engine.FromSlice(in.Job(), []string{"a"}), engine.Equal[string], either)
 		},
 		"Broadcast": func(in textDataset) textDataset {
 			return engine.Broadcast(engine.Range(in.Job(), 0, 1), in, func(_ int64, all []string) iter.Seq[string] { return slices.Values(all) })

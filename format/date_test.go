@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"fletch/engine"
+	"fletch/engine/agg"
 	"fletch/format/csvio"
 	"fletch/format/jsonio"
 	"fletch/format/parquetio"
@@ -137,7 +138,10 @@ func TestConditionsOnSpeltDates(t *testing.T) {
 }
 
 func TestDatesAsKeys(t *testing.T) {
-	pairs := []engine.KV[engine.Date, engine.Date]{{Key: 1, Value: -1}, {Key: -1, Value: 2}, {Key: 1, Value: 3}}
-	latest := engine.Max(engine.FromSlice(engine.NewJob("test"), pairs))
-	expect(t, engine.SortBy(latest, engine.Asc(func(p engine.KV[engine.Date, engine.Date]) engine.Date { return p.Key })), pairs[1:]...)
+	type pair = engine.KV[engine.Date, engine.Date]
+	pairs := []pair{{Key: 1, Value: -1}, {Key: -1, Value: 2}, {Key: 1, Value: 3}}
+	latest := engine.Summarize(engine.FromSlice(engine.NewJob("test"), pairs), func(p, r *pair) agg.Columns {
+		return agg.Columns{agg.Key(&r.Key, &p.Key), agg.Max(&r.Value, &p.Value)}
+	})
+	expect(t, engine.SortBy(latest, engine.Asc(func(p pair) engine.Date { return p.Key })), pairs[1:]...)
 }

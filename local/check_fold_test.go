@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"fletch/engine"
+	"fletch/engine/agg"
 	"fletch/local"
 )
 
@@ -42,7 +43,9 @@ func floats(job *engine.Job) engine.Dataset[engine.KV[string, float64]] {
 
 func folds[A, R any](g aggregator[A, R]) func(*engine.Job) engine.Dataset[int] {
 	return func(job *engine.Job) engine.Dataset[int] {
-		return ones(engine.Aggregate(floats(job), g))
+		return ones(engine.Summarize(floats(job), func(kv *engine.KV[string, float64], r *engine.KV[string, R]) agg.Columns {
+			return agg.Columns{agg.Key(&r.Key, &kv.Key), agg.Fold(&r.Value, &kv.Value, g)}
+		}))
 	}
 }
 
@@ -114,11 +117,11 @@ func TestCheckFolds(t *testing.T) {
 		{"a count", "Reduce", func(job *engine.Job) engine.Dataset[int] {
 			return ones(engine.Reduce(engine.KeyBy(engine.Range(job, 0, 9), func(n int64) bool { return n > 4 }), func(a, _ int64) int64 { return a + 1 }))
 		}},
-		{"the other's list", "Aggregate", folds(aggregator[list, []float64]{(*list).add, func(acc *list, other list) { acc.Values = other.Values }, list.sorted})},
-		{"half a merge", "Aggregate", folds(aggregator[moments, float64]{
+		{"the other's list", "Summarize", folds(aggregator[list, []float64]{(*list).add, func(acc *list, other list) { acc.Values = other.Values }, list.sorted})},
+		{"half a merge", "Summarize", folds(aggregator[moments, float64]{
 			(*moments).add, func(acc *moments, other moments) { acc.Sum += other.Sum; acc.N = other.N }, func(m moments) float64 { return m.Sum / m.N },
 		})},
-		{"a field that is left out", "Aggregate", folds(aggregator[leftOut, float64]{
+		{"a field that is left out", "Summarize", folds(aggregator[leftOut, float64]{
 			func(acc *leftOut, v float64) { acc.N++; acc.Sum += v },
 			func(acc *leftOut, other leftOut) { acc.N += other.N; acc.Sum += other.Sum },
 			func(acc leftOut) float64 { return acc.Sum / float64(acc.N) },
@@ -151,7 +154,7 @@ func TestCheckFoldsAllows(t *testing.T) {
 		"log of a sum": reduces(func(a, b float64) float64 { return max(a, b) + math.Log1p(math.Exp(-math.Abs(a-b))) }),
 		"built in": func(job *engine.Job) engine.Dataset[int] {
 			in := floats(job)
-			return engine.Union(ones(engine.Sum(in)), ones(engine.Mean(in)), ones(engine.Max(in)), ones(engine.Min(in)))
+			return ones(engine.Union(sumByKey(in), aggregate(in, agg.Mean), aggregate(in, agg.Max), aggregate(in, agg.Min)))
 		},
 		"text of a sum": func(job *engine.Job) engine.Dataset[int] {
 			texts := engine.Map(floats(job), func(kv engine.KV[string, float64]) engine.KV[string, string] {

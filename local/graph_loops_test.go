@@ -41,7 +41,7 @@ func (g *graphLoop) declare() engine.Dataset[pair] {
 	job := engine.NewJob("graph")
 	first, edges := engine.FromSlice(job, g.nodes), engine.FromSlice(job, g.edges)
 	round := func(nodes engine.Dataset[pair]) (engine.Dataset[pair], engine.Dataset[bool]) {
-		sums := engine.Sum(g.send(engine.Filter(nodes, func(n pair) bool { return n.Value%g.quiet == 0 }), edges))
+		sums := sumByKey(g.send(engine.Filter(nodes, func(n pair) bool { return n.Value%g.quiet == 0 }), edges))
 		if g.forgets {
 			nodes = first
 		}
@@ -59,7 +59,7 @@ func (g *graphLoop) send(nodes, edges engine.Dataset[pair]) engine.Dataset[pair]
 		return engine.JoinOn(edges, nodes, sameNode, func(e, n pair) pair { return engine.Pair(e.Value, n.Value) })
 	}
 	// A second reader of the filter rules out a lookup.
-	none := engine.Sum(engine.Filter(nodes, func(pair) bool { return false }))
+	none := sumByKey(engine.Filter(nodes, func(pair) bool { return false }))
 	sent := engine.JoinOn(nodes, edges, sameNode, func(n, e pair) pair { return engine.Pair(e.Value, n.Value) })
 	return engine.Union(sent, none)
 }

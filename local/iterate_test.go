@@ -59,15 +59,14 @@ func TestLoopsFollowEachOther(t *testing.T) {
 
 // TestConstantInputsRunOnce uses a dataset from outside the loop in each way that an operator can.
 func TestConstantInputsRunOnce(t *testing.T) {
-	type pair = engine.KV[int64, int64]
 	same := func(n int64) int64 { return n }
 	first := func(n int64, _ []int64) iter.Seq[int64] { return slices.Values([]int64{n}) }
 	for name, use := range map[string]func(state, constant numbers) numbers{
 		"joined": func(state, constant numbers) numbers {
-			return engine.Keys(engine.Join(engine.KeyBy(state, same), engine.KeyBy(constant, same)))
+			return engine.JoinOn(state, constant, engine.Equal[int64], func(n, _ int64) int64 { return n })
 		},
 		"joined first": func(state, constant numbers) numbers {
-			return engine.Keys(engine.SemiJoin(engine.KeyBy(constant, same), engine.Map(state, func(n int64) pair { return engine.Pair(n, n) })))
+			return engine.Keys(engine.SemiJoinOn(engine.KeyBy(constant, same), engine.KeyBy(state, same), sameKey))
 		},
 		"broadcast": func(state, constant numbers) numbers { return engine.Broadcast(state, constant, first) },
 		"with a side": func(state, constant numbers) numbers {

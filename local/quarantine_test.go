@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"fletch/engine"
+	"fletch/engine/agg"
 	"fletch/format/csvio"
 	"fletch/format/jsonio"
 	"fletch/format/textio"
@@ -192,28 +193,30 @@ func TestFailedRecords(t *testing.T) {
 		"KeyBy":    {func(in engine.Dataset[int64]) engine.Dataset[int64] { return engine.Map(engine.KeyBy(in, fail), key) }, "KeyBy", true},
 		"sort key": {func(in engine.Dataset[int64]) engine.Dataset[int64] { return engine.SortBy(in, engine.Asc(fail)) }, "SortBy", true},
 		"top key":  {func(in engine.Dataset[int64]) engine.Dataset[int64] { return engine.TopN(in, rows, engine.Asc(fail)) }, "TopN", true},
-		"Aggregate": {func(in engine.Dataset[int64]) engine.Dataset[int64] {
+		"Fold": {func(in engine.Dataset[int64]) engine.Dataset[int64] {
 			negative := engine.Map(in, func(n int64) engine.KV[int64, int64] {
 				if bad(n) {
 					return engine.Pair(n, -n)
 				}
 				return engine.Pair(n, n)
 			})
-			return engine.Map(engine.Aggregate(negative, sums{}), key)
-		}, "Aggregate", true},
+			return engine.Map(engine.Summarize(negative, func(n, r *engine.KV[int64, int64]) agg.Columns {
+				return agg.Columns{agg.Key(&r.Key, &n.Key), agg.Fold(&r.Value, &n.Value, sums{})}
+			}), key)
+		}, "Summarize", true},
 		"behind a lookup": {func(in engine.Dataset[int64]) engine.Dataset[int64] {
-			joined := engine.LeftJoin(engine.Map(in, pair), engine.Map(engine.Range(in.Job(), 0, 10), pair))
-			return engine.Repartition(engine.Map(joined, func(r engine.KV[int64, engine.Joined[int64, engine.Optional[int64]]]) int64 { return fail(r.Key) }), 2)
+			joined := engine.LeftJoinOn(engine.Map(in, pair), engine.Map(engine.Range(in.Job(), 0, 10), pair), sameKey, leftKey)
+			return engine.Repartition(engine.Map(joined, fail), 2)
 		}, "Map", true},
 		"behind a join": {func(in engine.Dataset[int64]) engine.Dataset[int64] {
-			joined := engine.Join(engine.Map(in, pair), engine.Map(engine.Range(in.Job(), 0, rows), pair))
-			return engine.Map(joined, func(r engine.KV[int64, engine.Joined[int64, int64]]) int64 { return fail(r.Key) })
+			joined := engine.JoinOn(engine.Map(in, pair), engine.Map(engine.Range(in.Job(), 0, rows), pair), sameKey, leftKey)
+			return engine.Map(joined, fail)
 		}, "Map", false},
 		"behind a group": {func(in engine.Dataset[int64]) engine.Dataset[int64] {
 			return engine.Map(engine.GroupByKey(engine.Map(in, pair), func(k int64, _ iter.Seq[int64]) iter.Seq[int64] { return slices.Values([]int64{k}) }), fail)
 		}, "Map", false},
 		"behind a sum": {func(in engine.Dataset[int64]) engine.Dataset[int64] {
-			return engine.Map(engine.Sum(engine.Map(in, pair)), func(r engine.KV[int64, int64]) int64 { return fail(r.Key) })
+			return engine.Map(sumByKey(engine.Map(in, pair)), func(r engine.KV[int64, int64]) int64 { return fail(r.Key) })
 		}, "Map", false},
 		"behind a sort": {func(in engine.Dataset[int64]) engine.Dataset[int64] {
 			return engine.Map(engine.SortBy(in, engine.Desc(self)), fail)
@@ -290,7 +293,7 @@ func (limited) Add(acc *int64, v int64) {
 func TestNextRecordIsNotBlamed(t *testing.T) {
 	job, out := engine.NewJob("limited"), filepath.Join(t.TempDir(), "out")
 	in := engine.FromSlice(job, []kv{engine.Pair("a", int64(1)), engine.Pair("a", int64(1000)), engine.Pair("a", int64(2)), engine.Pair("a", int64(3))})
-	jsonio.Write(engine.Aggregate(in, limited{}), out)
+	jsonio.Write(foldByKey(in, limited{}), out)
 	result, err := local.Run(t.Context(), job, local.Config{Partitions: 1, MaxFailedRecords: 3})
 	if err != nil {
 		t.Fatal(err)
@@ -392,7 +395,7 @@ func TestRecordThatComesOutDifferently(t *testing.T) {
 	failures := 0
 	job, out := engine.NewJob("noisy"), filepath.Join(t.TempDir(), "out")
 	pairs := engine.Map(engine.Range(job, 0, 10), func(n int64) engine.KV[int64, int64] { return engine.Pair(n, n) })
-	jsonio.Write(engine.Map(engine.Aggregate(pairs, noisy{}), func(r engine.KV[int64, int64]) int64 {
+	jsonio.Write(engine.Map(foldByKey(pairs, noisy{}), func(r engine.KV[int64, int64]) int64 {
 		if r.Key == 5 && failures < 3 {
 			failures++
 			panic(errBadRecord)
@@ -480,7 +483,8 @@ func TestUnreadableRowOfALookup(t *testing.T) {
 	type row struct{ Good string }
 	rows := csvio.Read[row](job, linesFile(t, 1000, func(i int) string { return []string{"Good", "bad"}[i%2] }))
 	table := engine.Map(engine.FromSlice(job, []string{"good", "bad"}), func(s string) engine.KV[string, oneWay] { return engine.Pair(s, oneWay{s}) })
-	textio.Write(engine.Keys(engine.LeftJoin(engine.KeyBy(rows, func(r row) string { return r.Good }), table)), filepath.Join(t.TempDir(), "out"))
+	joined := engine.LeftJoinOn(engine.KeyBy(rows, func(r row) string { return r.Good }), table, sameKey, leftKey)
+	textio.Write(joined, filepath.Join(t.TempDir(), "out"))
 	if result, err := local.Run(t.Context(), job, local.Config{MaxFailedRecords: 5}); err == nil || !strings.Contains(err.Error(), errBadRecord.Error()) {
 		t.Errorf("%d records were quarantined, and the error is %v", result.FailedRecords, err)
 	}

@@ -103,8 +103,6 @@ func sortedGroups(in []kv) map[string][]int64 {
 	return groups
 }
 
-func sameKey(l, r *kv) engine.Match { return engine.Equal(&l.Key, &r.Key) }
-
 var steps = []step{
 	{"Map", func(s, _ stream) stream {
 		f := func(r kv) kv { return engine.Pair(r.Key, r.Value*3%100_003) }
@@ -118,12 +116,12 @@ var steps = []step{
 		keep := func(r kv) bool { return r.Value%5 != 0 }
 		return stream{engine.Filter(s.in, keep), slices.DeleteFunc(slices.Clone(s.want), func(r kv) bool { return !keep(r) }), s.fixed}
 	}},
-	{"Sum", func(s, _ stream) stream { return stream{engine.Sum(s.in), pairs(fold(s.want, add)), true} }},
+	{"Sum", func(s, _ stream) stream { return stream{sumByKey(s.in), pairs(fold(s.want, add)), true} }},
 	{"Sum unordered", func(s, _ stream) stream {
-		return stream{engine.Sum(s.in, engine.Unordered()), pairs(fold(s.want, add)), true}
+		return stream{aggregate(s.in, agg.Sum, engine.Unordered()), pairs(fold(s.want, add)), true}
 	}},
 	{"Max", func(s, _ stream) stream {
-		return stream{engine.Max(s.in), pairs(fold(s.want, func(a, b int64) int64 { return max(a, b) })), true}
+		return stream{aggregate(s.in, agg.Max), pairs(fold(s.want, func(a, b int64) int64 { return max(a, b) })), true}
 	}},
 	{"MaxBy of wide records", func(s, _ stream) stream {
 		type wide struct {
@@ -144,11 +142,11 @@ var steps = []step{
 	}},
 	{"Sum of decimals", func(s, _ stream) stream {
 		amounts := engine.Map(s.in, func(r kv) engine.KV[string, money] { return engine.Pair(r.Key, moneyOf(r.Value)) })
-		sums := engine.Map(engine.Sum(amounts), func(r engine.KV[string, money]) kv { return engine.Pair(r.Key, centsOf(r.Value)) })
+		sums := engine.Map(sumByKey(amounts), func(r engine.KV[string, money]) kv { return engine.Pair(r.Key, centsOf(r.Value)) })
 		return stream{sums, pairs(fold(s.want, add)), true}
 	}},
 	{"Sum by decimals", func(s, _ stream) stream {
-		sums := engine.Sum(byMoney(s.in, func(r kv) int64 { return r.Value }))
+		sums := sumByKey(byMoney(s.in, func(r kv) int64 { return r.Value }))
 		want := each(s.want, func(r kv) []kv { return []kv{engine.Pair(moneyOf(r.Value).String(), r.Value)} })
 		return stream{engine.Map(sums, func(r engine.KV[money, int64]) kv { return engine.Pair(r.Key.String(), r.Value) }), pairs(fold(want, add)), true}
 	}},
@@ -156,12 +154,12 @@ var steps = []step{
 		sorted := engine.SortBy(s.in, engine.Desc(func(r kv) money { return moneyOf(r.Value) }), engine.Asc(func(r kv) string { return r.Key }))
 		return stream{sorted, s.want, true}
 	}},
-	{"SemiJoin by decimals", func(s, other stream) stream {
+	{"SemiJoinOn by decimals", func(s, other stream) stream {
 		right := map[int64]bool{}
 		for _, r := range other.want {
 			right[r.Value] = true
 		}
-		both := engine.SemiJoin(byMoney(s.in, func(r kv) kv { return r }), byMoney(other.in, func(r kv) struct{} { return struct{}{} }))
+		both := engine.SemiJoinOn(byMoney(s.in, func(r kv) kv { return r }), byMoney(other.in, func(kv) struct{} { return struct{}{} }), sameKey)
 		return stream{
 			engine.Map(both, func(r engine.KV[money, kv]) kv { return r.Value }),
 			slices.DeleteFunc(slices.Clone(s.want), func(r kv) bool { return !right[r.Value] }), false,
@@ -242,32 +240,13 @@ var steps = []step{
 			return nil
 		}), s.want, s.fixed}
 	}},
-	{"Join", func(s, other stream) stream {
+	{"AntiJoinOn", func(s, other stream) stream {
 		right := fold(other.want, add)
-		joined := engine.Map(engine.Join(s.in, engine.Sum(other.in)), func(r engine.KV[string, engine.Joined[int64, int64]]) kv {
-			return engine.Pair(r.Key, r.Value.Left*31+r.Value.Right)
-		})
-		return stream{joined, each(s.want, func(r kv) []kv {
-			if w, ok := right[r.Key]; ok {
-				return []kv{engine.Pair(r.Key, r.Value*31+w)}
-			}
-			return nil
-		}), false}
+		return stream{engine.AntiJoinOn(s.in, other.in, sameKey), slices.DeleteFunc(slices.Clone(s.want), func(r kv) bool { _, ok := right[r.Key]; return ok }), false}
 	}},
-	{"LeftJoin", func(s, other stream) stream {
+	{"SemiJoinOn", func(s, other stream) stream {
 		right := fold(other.want, add)
-		joined := engine.Map(engine.LeftJoin(s.in, engine.Sum(other.in)), func(r engine.KV[string, engine.Joined[int64, engine.Optional[int64]]]) kv {
-			return engine.Pair(r.Key, r.Value.Left*31+r.Value.Right.Value)
-		})
-		return stream{joined, each(s.want, func(r kv) []kv { return []kv{engine.Pair(r.Key, r.Value*31+right[r.Key])} }), false}
-	}},
-	{"AntiJoin", func(s, other stream) stream {
-		right := fold(other.want, add)
-		return stream{engine.AntiJoin(s.in, other.in), slices.DeleteFunc(slices.Clone(s.want), func(r kv) bool { _, ok := right[r.Key]; return ok }), false}
-	}},
-	{"SemiJoin", func(s, other stream) stream {
-		right := fold(other.want, add)
-		return stream{engine.SemiJoin(s.in, other.in), slices.DeleteFunc(slices.Clone(s.want), func(r kv) bool { _, ok := right[r.Key]; return !ok }), false}
+		return stream{engine.SemiJoinOn(s.in, other.in, sameKey), slices.DeleteFunc(slices.Clone(s.want), func(r kv) bool { _, ok := right[r.Key]; return !ok }), false}
 	}},
 	{"CoGroup", func(s, other stream) stream {
 		left, right := fold(s.want, add), fold(other.want, add)
@@ -344,7 +323,7 @@ var steps = []step{
 	}},
 	{"JoinOn", func(s, other stream) stream {
 		right := fold(other.want, add)
-		joined := engine.JoinOn(s.in, engine.Sum(other.in), sameKey, func(l, r kv) kv { return engine.Pair(r.Key, l.Value*31+r.Value) })
+		joined := engine.JoinOn(s.in, sumByKey(other.in), sameKey, func(l, r kv) kv { return engine.Pair(r.Key, l.Value*31+r.Value) })
 		return stream{joined, each(s.want, func(r kv) []kv {
 			if w, ok := right[r.Key]; ok {
 				return []kv{engine.Pair(r.Key, r.Value*31+w)}
@@ -354,11 +333,11 @@ var steps = []step{
 	}},
 	{"LeftJoinOn", func(s, other stream) stream {
 		right := fold(other.want, add)
-		joined := engine.LeftJoinOn(s.in, engine.Sum(other.in), sameKey, func(l kv, r engine.Optional[kv]) kv { return engine.Pair(l.Key, l.Value*31+r.Value.Value) })
+		joined := engine.LeftJoinOn(s.in, sumByKey(other.in), sameKey, func(l kv, r engine.Optional[kv]) kv { return engine.Pair(l.Key, l.Value*31+r.Value.Value) })
 		return stream{joined, each(s.want, func(r kv) []kv { return []kv{engine.Pair(r.Key, r.Value*31+right[r.Key])} }), false}
 	}},
 	{"FullJoinOn", func(s, other stream) stream {
-		joined := engine.FullJoinOn(engine.Sum(s.in), engine.Sum(other.in), sameKey, func(l, r engine.Optional[kv]) kv {
+		joined := engine.FullJoinOn(sumByKey(s.in), sumByKey(other.in), sameKey, func(l, r engine.Optional[kv]) kv {
 			return engine.Pair(cmp.Or(l.Value.Key, r.Value.Key), l.Value.Value+r.Value.Value)
 		})
 		return stream{joined, pairs(fold(slices.Concat(s.want, other.want), add)), false}
@@ -366,7 +345,7 @@ var steps = []step{
 	{"SemiJoinOn and AntiJoinOn", func(s, other stream) stream {
 		right := fold(other.want, add)
 		sameRecord := func(l, r *kv) engine.Match { return engine.Equal(&l.Value, &r.Value).And(sameKey(l, r)) }
-		return stream{engine.AntiJoinOn(engine.SemiJoinOn(s.in, other.in, sameKey), engine.Sum(other.in), sameRecord),
+		return stream{engine.AntiJoinOn(engine.SemiJoinOn(s.in, other.in, sameKey), sumByKey(other.in), sameRecord),
 			slices.DeleteFunc(slices.Clone(s.want), func(r kv) bool { sum, ok := right[r.Key]; return !ok || sum == r.Value }), false}
 	}},
 	{"Checkpoint", func(s, _ stream) stream {
@@ -402,7 +381,7 @@ func init() {
 func iterated(body step, s, other stream) stream {
 	round := func(state, other stream) stream {
 		a, b := modulo(body.add(state, other), 1009), modulo(body.add(other, state), 1009)
-		return stream{engine.Union(a.in, engine.Sum(b.in)), slices.Concat(a.want, pairs(fold(b.want, add))), a.fixed}
+		return stream{engine.Union(a.in, sumByKey(b.in)), slices.Concat(a.want, pairs(fold(b.want, add))), a.fixed}
 	}
 	want := s.want
 	for range 2 {

@@ -141,7 +141,9 @@ func TestLossOfTheSameRecords(t *testing.T) {
 	side := func(job *engine.Job, size int64) engine.Dataset[keyed] {
 		return engine.Map(engine.Range(job, 0, size), func(i int64) keyed { return engine.Pair(i*7919%size, payload(i)) })
 	}
-	joined := func(job *engine.Job) lines { return asLines(engine.FullJoin(side(job, n/2), side(job, n/2))) }
+	joined := func(job *engine.Job) lines {
+		return asLines(engine.FullJoinOn(side(job, n/2), side(job, n/2), sameKey, engine.Pair))
+	}
 	for name, declare := range map[string]func(job *engine.Job) lines{
 		"count":       func(job *engine.Job) lines { return asLines(engine.Count(keys(job))) },
 		"nested rows": func(job *engine.Job) lines { return asLines(engine.Shuffle(rows(job), 1)) },
@@ -171,7 +173,7 @@ func TestLossOfTheSameRecords(t *testing.T) {
 		},
 		"join, semi join": func(job *engine.Job) lines {
 			again := engine.Map(joined(job), func(line string) keyed { return engine.Pair(int64(len(line)), line) })
-			return engine.Distinct(asLines(engine.SemiJoin(again, side(job, n))))
+			return engine.Distinct(asLines(engine.SemiJoinOn(again, side(job, n), sameKey)))
 		},
 		"top and limit": func(job *engine.Job) lines {
 			all := keys(job)

@@ -36,17 +36,17 @@ import (
 // reader of the join's results has committed, every stage loses all that it reads.
 func TestLossAfterAJoin(t *testing.T) {
 	const n = 60_000
-	type joined = engine.KV[string, engine.Joined[engine.Optional[string], engine.Optional[string]]]
+	type record = engine.Optional[engine.KV[string, string]]
 	side := func(job *engine.Job) engine.Dataset[engine.KV[string, string]] {
 		return engine.Map(engine.Range(job, 0, n), func(i int64) engine.KV[string, string] {
 			return engine.Pair(fmt.Sprintf("%06d", i*7919%n), payload(i))
 		})
 	}
 	full := func(job *engine.Job) engine.Dataset[string] {
-		return engine.Map(engine.FullJoin(side(job), side(job)), func(j joined) string { return j.Key + j.Value.Left.Value })
+		return engine.FullJoinOn(side(job), side(job), sameKey, func(l, _ record) string { return l.Value.Key + l.Value.Value })
 	}
 	looked := func(job *engine.Job) engine.Dataset[string] {
-		return engine.Map(engine.SemiJoin(side(job), side(job)), func(kv engine.KV[string, string]) string { return kv.Key + kv.Value })
+		return engine.Map(engine.SemiJoinOn(side(job), side(job), sameKey), func(kv engine.KV[string, string]) string { return kv.Key + kv.Value })
 	}
 	for name, c := range map[string]struct {
 		joined func(*engine.Job) engine.Dataset[string]

@@ -164,7 +164,7 @@ func TestOrderAcrossRounds(t *testing.T) {
 		job := engine.NewJob("order")
 		links := engine.KeyBy(engine.Range(job, 0, 100), same)
 		state, _ := engine.Iterate(engine.Range(job, 0, 100), 2, func(in numbers) (numbers, engine.Dataset[bool]) {
-			next := engine.Keys(engine.Join(engine.KeyBy(engine.Sample(in, 0.5, 1), same), links))
+			next := engine.JoinOn(engine.KeyBy(engine.Sample(in, 0.5, 1), same), links, sameKey, leftKey)
 			return next, engine.Map(next, func(int64) bool { return false })
 		})
 		csvio.Write(engine.Checkpoint(failUnless(engine.Count(state), resume), "c", ""), dir+"/out")

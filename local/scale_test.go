@@ -260,8 +260,9 @@ func TestHotKeyOfAJoin(t *testing.T) {
 	for _, slots := range []int{1, 64} {
 		journal := filepath.Join(t.TempDir(), "journal")
 		got, _ := runLines(t, local.Config{Parallelism: slots, Journal: journal}, func(job *engine.Job) engine.Dataset[string] {
-			return engine.Map(engine.LeftJoin(keyed(job, left), keyed(job, right)), func(r engine.KV[string, engine.Joined[string, engine.Optional[string]]]) string {
-				return fmt.Sprint(r.Value.Left[394:], " ", r.Value.Right.Valid)
+			type pair = engine.KV[string, string]
+			return engine.LeftJoinOn(keyed(job, left), keyed(job, right), sameKey, func(l pair, r engine.Optional[pair]) string {
+				return fmt.Sprint(l.Value[394:], " ", r.Valid)
 			})
 		})
 		if text, err := os.ReadFile(journal); !bytes.Contains(text, []byte(`"stripes":`)) {

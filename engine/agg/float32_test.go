@@ -103,14 +103,6 @@ func TestSumsOfFloat32(t *testing.T) {
 			}
 		}
 
-		byName := engine.Map(readings(meters, each), func(r reading) engine.KV[string, kWh] {
-			return engine.Pair(r.Name, r.Own)
-		})
-		for _, kv := range collect(t, engine.Sum(byName), config) {
-			if kv.Value != one.Own {
-				t.Fatalf("engine.Sum, %d meters: %v, want %v", meters, kv, one.Own)
-			}
-		}
 		total := engine.Summarize(readings(meters, each), func(r *reading, u *usage) agg.Columns {
 			return usageColumns(r, u)
 		})

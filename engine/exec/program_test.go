@@ -126,7 +126,9 @@ func TestPartsBelongToRows(t *testing.T) {
 			return write(engine.GroupByKey(in, func(_ int64, vs iter.Seq[string]) iter.Seq[string] { return vs })) - 1
 		},
 		"RoundRobin": func(in engine.Dataset[engine.KV[int64, string]]) int { return write(engine.Repartition(in, 3)) - 1 },
-		"Combine":    func(in engine.Dataset[engine.KV[int64, string]]) int { return write(engine.Max(in)) - 1 },
+		"Combine": func(in engine.Dataset[engine.KV[int64, string]]) int {
+			return write(engine.Reduce(in, func(a, b string) string { return max(a, b) })) - 1
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			job := engine.NewJob("test")

@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
+	"fletch/engine/agg"
 	"fletch/engine/exec"
 )
 
@@ -119,11 +120,14 @@ func TestLargeAggregatesEndVector(t *testing.T) {
 	large := strings.Repeat("x", 40<<10)
 	waiting, most := 0, 0
 	job := engine.NewJob("test")
-	texts := engine.Aggregate(engine.KeyBy(engine.Range(job, 0, n), func(n int64) int64 { return n }), finishing(func() string {
+	finish := finishing(func() string {
 		waiting++
 		most = max(most, waiting)
 		return large
-	}))
+	})
+	texts := engine.Summarize(engine.Range(job, 0, n), func(n *int64, r *engine.KV[int64, string]) agg.Columns {
+		return agg.Columns{agg.Key(&r.Key, n), agg.Fold(&r.Value, n, finish)}
+	})
 	out := write(engine.Map(texts, func(kv engine.KV[int64, string]) int64 { waiting--; return kv.Key }))
 	b := newJobRunner(t, job)
 	b.partitions = 1

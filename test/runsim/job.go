@@ -9,6 +9,7 @@ import (
 	"fletch/format/delta"
 	"fletch/format/jsonio"
 	"fletch/format/sink"
+	"fletch/format/source"
 	"fletch/test/runsim/internal/backend"
 	"fletch/test/runsim/internal/oracle"
 	"fletch/test/runsim/internal/script"
@@ -130,7 +131,7 @@ func (j *job) read(job *engine.Job) engine.Dataset[oracle.Row] {
 	case j.upstream != nil && slices.Contains(tableKinds, j.upstream.kind):
 		return delta.Read[oracle.Row](job, j.input, delta.OnlyNewRows())
 	case j.onlyNew:
-		return jsonio.ReadWith[oracle.Row](job, j.input, jsonio.OnlyNewFiles())
+		return jsonio.ReadWith[oracle.Row](job, j.input, source.OnlyNewFiles())
 	default:
 		return jsonio.Read[oracle.Row](job, j.input)
 	}

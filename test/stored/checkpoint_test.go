@@ -41,10 +41,11 @@ func declareTimes([]string) (*engine.Job, error) {
 	counts = engine.Checkpoint(counts, "counts", "1")
 
 	numbers := engine.KeyBy(engine.Range(job, 0, timeKeys), func(n int64) time.Time { return timeKey(n).In(west) })
-	pairs := engine.Join(counts, numbers)
-	joined := engine.Map(pairs, func(kv engine.KV[time.Time, engine.Joined[tally, int64]]) string {
-		return joinLine(kv.Key, kv.Value.Left.N, kv.Value.Right)
-	})
+	type count = engine.KV[time.Time, tally]
+	type number = engine.KV[time.Time, int64]
+	joined := engine.JoinOn(counts, numbers,
+		func(c *count, n *number) engine.Match { return engine.Equal(&c.Key, &n.Key) },
+		func(c count, n number) string { return joinLine(c.Key, c.Value.N, n.Value) })
 	lines := engine.Union(joined, engine.Map(records, visit.String), engine.Map(counts, countLine))
 
 	// The shuffle delays the failure until both checkpoints are complete.

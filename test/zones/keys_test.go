@@ -41,7 +41,9 @@ func keyed[K any]() map[string]func(engine.Dataset[K]) engine.Dataset[K] {
 			key := func(k K, _ iter.Seq[float64]) iter.Seq[K] { return slices.Values([]K{k}) }
 			return engine.GroupByKey(pairs(in), key)
 		},
-		"Join": func(in keys) keys { return engine.Keys(engine.Join(engine.Count(in), engine.Count(in))) },
+		"JoinOn": func(in keys) keys {
+			return engine.JoinOn(engine.Distinct(in), engine.Distinct(in), engine.Equal[K], func(k, _ K) K { return k })
+		},
 	}
 }
 

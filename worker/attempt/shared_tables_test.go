@@ -18,8 +18,10 @@ func TestWaitingAttemptKeepsTables(t *testing.T) {
 	var begun func()
 	job := engine.NewJob("join")
 	double := func(i int64) engine.KV[int64, int64] { return engine.Pair(i, 2*i) }
-	joined := engine.Join(engine.Map(engine.Range(job, 0, 100), double), engine.Map(engine.Range(job, 0, 50), double))
-	textio.Write(engine.Map(joined, func(engine.KV[int64, engine.Joined[int64, int64]]) string {
+	joined := engine.JoinOn(engine.Map(engine.Range(job, 0, 100), double), engine.Map(engine.Range(job, 0, 50), double),
+		func(l, r *engine.KV[int64, int64]) engine.Match { return engine.Equal(&l.Key, &r.Key) },
+		func(l, _ engine.KV[int64, int64]) int64 { return l.Key })
+	textio.Write(engine.Map(joined, func(int64) string {
 		begun()
 		return "x"
 	}), filepath.Join(t.TempDir(), "out"))

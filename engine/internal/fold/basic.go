@@ -19,8 +19,7 @@ import (
 type Basic struct {
 	add      aggregate.Folder // see SumOf
 	Min, Max aggregate.Folder
-	Mean     aggregate.Folder // into a MeanSum
-	Units    float64          // how many of what Mean adds make 1
+	Mean     aggregate.Folder // into a MeanSum; decimals have none, because their sum is exact
 	Inexact  bool             // a sum depends on the order of the values
 	// Floats converts as many values as dst has room for.
 	Floats func(dst []float64, values layout.Values)
@@ -87,7 +86,7 @@ func MergeMeans(f aggregate.Folding) {
 
 func numbers[E number](sum aggregate.Folder, inexact bool) Basic {
 	all := ordered(before[E])
-	all.add, all.Inexact, all.Units = sum, inexact, 1
+	all.add, all.Inexact = sum, inexact
 	all.Min = func(f aggregate.Folding) {
 		for i, fresh := range f.Fresh {
 			if least, v := (*E)(f.Acc(i)), *(*E)(f.Value(i)); fresh || v < *least || tied(v, *least) && lowerBits(v, *least) {
@@ -140,16 +139,11 @@ func decimals(places int) Basic {
 			*sum = s
 		}
 	}
-	f.Mean = aggregate.Each(func(acc *MeanSum, v decimal128.Num, _ bool) {
-		acc.Sum += decimal.Float64(v, 0) // whole numbers, whose sum is exact up to 2^53
-		acc.Count++
-	})
 	f.Floats = func(dst []float64, values layout.Values) {
 		for i := range dst {
 			dst[i] = decimal.Float64(*(*decimal128.Num)(values.At(i)), places)
 		}
 	}
-	f.Units = math.Pow10(places)
 	return f
 }
 

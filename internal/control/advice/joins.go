@@ -37,7 +37,7 @@ func (a *analysis) joinOrder() (list []*report.Advice) {
 
 // isInner recognises the joins that may change places.
 func isInner(j *report.Join) bool {
-	return j.MultiWay || j.Operator == "JoinOn" || j.Operator == "Join"
+	return j.MultiWay || j.Operator == "JoinOn"
 }
 
 // joinStep is an inner join of two inputs, of which one has the rows of an earlier inner join.

@@ -66,7 +66,6 @@ type joinForm int
 const (
 	joinOn joinForm = iota
 	joinAll
-	joinKeyed
 )
 
 // summary is a result of Summarize.

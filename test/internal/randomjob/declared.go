@@ -169,24 +169,17 @@ func (m merger) Merge(acc *engine.Optional[record], other engine.Optional[record
 func (merger) Finish(acc engine.Optional[record]) record { return acc.Value }
 
 func (d declared) Join(form joinForm, other dataset, on fieldFunc, test testFunc, result pairFunc) dataset {
-	type pair = engine.Joined[record, record]
 	match := func(l, r *record) engine.Match { return engine.Equal(on(l), on(r)).And(engine.If(l, r, test)) }
-	var pairs engine.Dataset[pair]
-	switch form {
-	case joinOn:
+	if form == joinOn {
 		return d.with(engine.JoinOn(d.records, recordsOf(other), match, result))
-	case joinAll:
-		pairs = engine.JoinAll(func(p *pair) []engine.Input {
-			return []engine.Input{
-				engine.In(&p.Left, d.records),
-				engine.In(&p.Right, recordsOf(other), match(&p.Left, &p.Right)),
-			}
-		})
-	case joinKeyed:
-		field := func(r record) int64 { return *on(&r) }
-		pairs = engine.Values(engine.Join(engine.KeyBy(d.records, field), engine.KeyBy(recordsOf(other), field)))
-		pairs = engine.Filter(pairs, func(p pair) bool { return test(p.Left.clone(), p.Right.clone()) })
 	}
+	type pair struct{ Left, Right record }
+	pairs := engine.JoinAll(func(p *pair) []engine.Input {
+		return []engine.Input{
+			engine.In(&p.Left, d.records),
+			engine.In(&p.Right, recordsOf(other), match(&p.Left, &p.Right)),
+		}
+	})
 	return d.with(engine.Map(pairs, func(p pair) record { return result(p.Left, p.Right) }))
 }
 

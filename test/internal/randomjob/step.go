@@ -32,7 +32,6 @@ var steps = map[string]step{
 	"Summarize":        {apply: summarize},
 	"JoinOn":           {apply: selfJoin(joinOn)},
 	"JoinAll":          {apply: selfJoin(joinAll)},
-	"Join":             {apply: selfJoin(joinKeyed)},
 	"Broadcast":        {apply: broadcast},
 	"MapWith":          {apply: ownTotal},
 	"RandomIDs":        {apply: randomIDs, witness: true, gated: true},

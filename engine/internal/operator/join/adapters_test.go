@@ -25,7 +25,7 @@ type joinResult[K, V any] struct {
 
 func (f *JoinOf[K, V]) compile() (*Operator, exec.Stream) {
 	j := &Operator{
-		In: [2]*keyed.Side{optest.SideOf(f.Codec), optest.SideOf(f.Codec)}, Out: optest.TypeOf(f.Codec), Keyed: true,
+		In: [2]*keyed.Side{optest.SideOf(f.Codec), optest.SideOf(f.Codec)}, Out: optest.TypeOf(f.Codec),
 		Pairs: f.Pair != nil, Matched: f.Matched != nil, Alone: [2]bool{f.LeftAlone != nil, f.RightAlone != nil},
 	}
 	if !j.Pairs {

@@ -33,8 +33,6 @@ type Operator struct {
 	// that both have. They are not set for other joins.
 	Chain      plan.Chain
 	SharedKeys func(to, from int) (in, of *keyed.Side)
-	// Keyed is set if results begin with their key. Equal keys may differ, such as 0 and -0, so that of a pair is normalised.
-	Keyed bool
 	// RightFromSource is set if each task gets the same right records in every run, in the same order.
 	RightFromSource bool
 	// Constant says for each input of a join in a loop whether it is the same in all rounds. At most one is.

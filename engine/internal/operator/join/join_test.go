@@ -68,7 +68,7 @@ func (b *joinInputs) naive(kind string) (out []string) {
 		matches := right[canonical(l.Key)]
 		if kind != "semi" && kind != "anti" {
 			for _, w := range matches {
-				out = append(out, fmt.Sprint(l.Key+0, l.Value, w))
+				out = append(out, fmt.Sprint(l.Key, l.Value, w))
 			}
 		}
 		if matched := len(matches) > 0; matched && kind == "semi" || !matched && (kind == "anti" || kind == "left" || kind == "full") {

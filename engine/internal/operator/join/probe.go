@@ -8,7 +8,6 @@ import (
 	"fletch/engine/exec/hashtable"
 	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/keyed"
-	"fletch/internal/data/zerocopy"
 )
 
 // prober joins records that stream with the table of the other input.
@@ -33,9 +32,6 @@ type prober struct {
 	decoders []*batch.RowDecoder // of batches
 	decoded  unsafe.Pointer      // one of their records
 	copied   unsafe.Pointer      // see copyOf; nil if no record that streams needs a copy
-	outKey   *layout.Layout      // nil unless the keys of results are normalised
-	outZones *batch.KeyZones     // of outKey; nil if it has no times
-	keyBytes []byte              // that these keys may point to
 
 	// Of the current vector:
 	vector     batch.Vector
@@ -63,10 +59,6 @@ func (j *Operator) newProber(t *exec.Task, table *joinTable, out *exec.Output) (
 	}
 	if table.starts != nil && in.Type.Clone != nil {
 		p.copied = in.Type.Make(1).First
-	}
-	if j.Keyed && !in.RowKeyer.Exact() {
-		p.outKey = layout.Of(in.Fields[0].Type)
-		p.outZones = p.keyer.RowKeyer.Zones()
 	}
 	for _, rec := range table.batches {
 		d := build.Codec().NewDecoder()
@@ -155,7 +147,7 @@ func (p *prober) emitEach(v exec.Vector, numbers []int32, places []uint32) bool 
 	if p.places == nil && p.join.Moves != nil {
 		return p.emitCopies(v, numbers, places)
 	}
-	if p.places == nil && p.outKey == nil {
+	if p.places == nil {
 		return p.emitDecoded(v, numbers, places)
 	}
 	for i, number := range numbers {
@@ -190,7 +182,7 @@ func (p *prober) copyOf(streamed unsafe.Pointer) unsafe.Pointer {
 	return p.copied
 }
 
-// emitDecoded is the loop of emitEach if no record has to be decoded and no key normalised, as is usual.
+// emitDecoded is the loop of emitEach if no record has to be decoded, as is usual.
 func (p *prober) emitDecoded(v exec.Vector, numbers []int32, rows []uint32) bool {
 	recs, t, out := p.in.Type.Values(v.First), p.task, p.out
 	for i, number := range numbers {
@@ -284,26 +276,7 @@ func (p *prober) emit(streamed, held unsafe.Pointer, row int32) bool {
 	}
 	p.task.SetRow(int(row))
 	p.join.Result(p.out.Next(), left, right)
-	if p.outKey != nil && left != nil && right != nil {
-		p.normalise(p.out.Next())
-	}
 	return p.out.Added(row)
-}
-
-// normalise replaces the key of a result by the one that its bytes stand for. Its times keep their zones.
-func (p *prober) normalise(result unsafe.Pointer) {
-	if cap(p.keyBytes) < exec.LargeBytes {
-		p.keyBytes = make([]byte, 0, 16*exec.LargeBytes)
-	}
-	key := p.keyer.RowKeyer.Append(p.keyBytes, result)
-	p.keyBytes = key[len(key):]
-	zones := p.outZones.Of(result)
-	p.outKey.Clear(result, 1)
-	if len(zones) > 0 {
-		p.outZones.Decode(zerocopy.String(key), zones, result)
-	} else {
-		p.keyer.RowKeyer.DecodeAll([]string{zerocopy.String(key)}, result, 0)
-	}
 }
 
 // finish emits the results that the records of the table make by themselves.

@@ -25,16 +25,19 @@ func divided(input, output, moments string) *engine.Job {
 	}
 	left := waiting(moments, 0, textio.Read(job, input), func(text string) int64 { return number(text) * sources / groups })
 	skewed := engine.KeyBy(left, func(text string) int64 { n := number(text); return n % 2 * n })
-	pairs := engine.Values(engine.Join(skewed, engine.KeyBy(textio.Read(job, input), number)))
-	pairs = waiting(moments, 1, pairs, func(p engine.Joined[string, string]) int64 { return number(p.Left) })
-	byLine := engine.Map(pairs, func(p engine.Joined[string, string]) line {
+	type pair struct{ Left, Right string }
+	pairs := engine.JoinOn(skewed, engine.KeyBy(textio.Read(job, input), number), sameKey,
+		func(l, r line) pair { return pair{l.Value, r.Value} })
+	pairs = waiting(moments, 1, pairs, func(p pair) int64 { return number(p.Left) })
+	byLine := engine.Map(pairs, func(p pair) line {
 		return engine.Pair(number(p.Left)%lines, p.Left+p.Right[:8])
 	})
 	names := engine.Map(engine.Range(job, 0, lines), func(n int64) line { return engine.Pair(n, fmt.Sprint("line ", n)) })
-	sums := engine.GroupByKey(engine.Join(byLine, names), func(key int64, all iter.Seq[engine.Joined[string, string]]) iter.Seq[engine.KV[int64, int64]] {
+	named := engine.JoinOn(byLine, names, sameKey, func(l, r line) line { return engine.Pair(l.Key, l.Value+r.Value) })
+	sums := engine.GroupByKey(named, func(key int64, all iter.Seq[string]) iter.Seq[engine.KV[int64, int64]] {
 		var sum int64 // the order of a join is not fixed
-		for r := range all {
-			sum += int64(crc32.ChecksumIEEE([]byte(r.Left + r.Right)))
+		for text := range all {
+			sum += int64(crc32.ChecksumIEEE([]byte(text)))
 		}
 		return slices.Values([]engine.KV[int64, int64]{engine.Pair(key, sum)})
 	})
@@ -42,4 +45,9 @@ func divided(input, output, moments string) *engine.Job {
 	shuffled := waiting(moments, 2, engine.Enumerate(engine.Shuffle(sums, 1)), func(sum numbered) int64 { return sum.Value.Key })
 	textio.WriteWith(engine.Map(shuffled, func(sum numbered) string { return fmt.Sprint(sum) }), output, sink.FileSize(64<<10))
 	return job
+}
+
+// sameKey is the condition of a join of KVs.
+func sameKey[V, W any](l *engine.KV[int64, V], r *engine.KV[int64, W]) engine.Match {
+	return engine.Equal(&l.Key, &r.Key)
 }

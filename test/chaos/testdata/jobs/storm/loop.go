@@ -23,9 +23,10 @@ func mix(moments string, sums engine.Dataset[line]) engine.Dataset[line] {
 	cells := engine.Map(sums, func(l line) cell { return cell{Line: l.Key} })
 	cells, _ = engine.Iterate(cells, 2*rounds, func(cells engine.Dataset[cell]) (engine.Dataset[cell], engine.Dataset[bool]) {
 		cells = waiting(moments, 3, cells, func(c cell) int64 { return c.Round })
-		pairs := engine.Join(engine.KeyBy(cells, func(c cell) int64 { return (c.Line + int64(c.Sum)) % lines }), sums)
-		next := engine.Map(engine.Values(pairs), func(p engine.Joined[cell, string]) cell {
-			return cell{p.Left.Line, p.Left.Round + 1, crc32.Update(p.Left.Sum, crc32.IEEETable, fmt.Append(nil, p.Left.Line, p.Right))}
+		keyed := engine.KeyBy(cells, func(c cell) int64 { return (c.Line + int64(c.Sum)) % lines })
+		next := engine.JoinOn(keyed, sums, sameKey, func(l engine.KV[int64, cell], other line) cell {
+			c := l.Value
+			return cell{c.Line, c.Round + 1, crc32.Update(c.Sum, crc32.IEEETable, fmt.Append(nil, c.Line, other.Value))}
 		})
 		return next, engine.Map(next, func(c cell) bool { return c.Round == rounds })
 	})

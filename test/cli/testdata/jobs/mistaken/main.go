@@ -59,9 +59,7 @@ func Job(args []string) (*engine.Job, error) {
 		return job, nil
 	case "key":
 		nodes := engine.KeyBy(lines, func(line string) *node { return &node{Name: line} })
-		csvio.Write(engine.Sum(engine.Map(nodes, func(kv engine.KV[*node, string]) engine.KV[*node, int64] {
-			return engine.Pair(kv.Key, int64(1))
-		})), *output)
+		csvio.Write(engine.Count(engine.Keys(nodes)), *output)
 		return job, nil
 	case "nosink":
 		return job, nil

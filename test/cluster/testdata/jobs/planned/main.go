@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"fletch/engine"
+	"fletch/engine/agg"
 	"fletch/format/textio"
 	"fletch/local"
 )
@@ -35,10 +36,15 @@ func Job(args []string) (*engine.Job, error) {
 	numbers := engine.Filter(engine.Range(job, 0, 5<<20), func(n int64) bool { return n%1000 == 0 })
 	large := gate("join", engine.KeyBy(numbers, func(n int64) int64 { return n / 1000 % 100 }), 0)
 	small := engine.KeyBy(engine.Range(job, 0, 100), func(n int64) int64 { return n })
-	sums := engine.Map(engine.Values(engine.Join(large, small)), func(j engine.Joined[int64, int64]) int64 { return j.Left + j.Right })
+	sums := engine.JoinOn(large, small,
+		func(l, r *counted) engine.Match { return engine.Equal(&l.Key, &r.Key) },
+		func(l, r counted) int64 { return l.Value + r.Value })
 	answers, _ := engine.Call(sums, func(_ context.Context, n int64) (counted, error) { return engine.Pair(n+1, int64(0)), nil }, engine.CallOptions[int64]{})
 	last, _ := engine.Iterate(engine.Checkpoint(answers, "answers", ""), 9, func(state engine.Dataset[counted]) (engine.Dataset[counted], engine.Dataset[bool]) {
-		next := engine.MapValues(engine.Sum(gate("loop", state, 1)), func(rounds int64) int64 { return rounds + 1 })
+		totals := engine.Summarize(gate("loop", state, 1), func(rec, total *counted) agg.Columns {
+			return agg.Columns{agg.Key(&total.Key, &rec.Key), agg.Sum(&total.Value, &rec.Value)}
+		})
+		next := engine.MapValues(totals, func(rounds int64) int64 { return rounds + 1 })
 		return next, engine.Map(next, func(rec counted) bool { return rec.Value == 3 })
 	})
 	sorted := engine.SortBy(gate("sort", last, 3), engine.Desc(func(rec counted) int64 { return rec.Key }))

@@ -16,8 +16,9 @@ func hotJob(input, output, gate string) *engine.Job {
 	by := func(field int) engine.Dataset[engine.KV[string, string]] {
 		return engine.KeyBy(textio.Read(job, input), func(line string) string { return strings.Fields(line)[field] })
 	}
-	textio.Write(engine.Process(engine.Join(by(0), by(1)), func(t *engine.Task, r engine.KV[string, engine.Joined[string, string]], emit func(string)) error {
-		number := strings.Fields(r.Value.Left)[1]
+	joined := engine.JoinOn(by(0), by(1), sameKey, func(l, _ engine.KV[string, string]) engine.KV[string, string] { return l })
+	textio.Write(engine.Process(joined, func(t *engine.Task, r engine.KV[string, string], emit func(string)) error {
+		number := strings.Fields(r.Value)[1]
 		emit(fmt.Sprint(number, " ", r.Key))
 		for _, err := os.Stat(gate); number == "0" && err == nil && t.Context().Err() == nil; _, err = os.Stat(gate) {
 			t.Alive()

@@ -50,13 +50,14 @@ func Job(args []string) (*engine.Job, error) {
 	short := engine.Map(engine.Distinct(words), func(word string) engine.KV[string, string] {
 		return engine.Pair(word[:min(11, len(word))], word)
 	})
-	textio.Write(engine.Map(engine.Join(short, counts), func(kv engine.KV[string, engine.Joined[string, int64]]) string {
-		return fmt.Sprint(kv.Key, " ", kv.Value.Left, " ", kv.Value.Right)
+	textio.Write(engine.JoinOn(short, counts, sameKey, func(word engine.KV[string, string], count counted) string {
+		return fmt.Sprint(word.Key, " ", word.Value, " ", count.Value)
 	}), *output+"-joined")
 	// The most frequent words are few, so the others are not moved for this.
-	found := engine.Join(engine.KeyBy(engine.FlatMap(textio.Read(job, *input), strings.FieldsSeq), func(word string) string { return word }), top)
-	textio.Write(engine.Map(engine.Count(found), func(kv engine.KV[engine.KV[string, engine.Joined[string, int64]], int64]) string {
-		return fmt.Sprint(kv.Key.Key, " ", kv.Key.Value.Right, " ", kv.Value)
+	all := engine.KeyBy(engine.FlatMap(textio.Read(job, *input), strings.FieldsSeq), func(word string) string { return word })
+	found := engine.JoinOn(all, top, sameKey, func(_ engine.KV[string, string], count counted) counted { return count })
+	textio.Write(engine.Map(engine.Count(found), func(kv engine.KV[counted, int64]) string {
+		return fmt.Sprint(kv.Key.Key, " ", kv.Key.Value, " ", kv.Value)
 	}), *output+"-found")
 	// The lines are read again for this, because no function precedes it.
 	firstOfTop := func(line string, top []engine.KV[string, int64]) iter.Seq[string] {
@@ -64,6 +65,13 @@ func Job(args []string) (*engine.Job, error) {
 	}
 	textio.Write(engine.Distinct(engine.Broadcast(lines, top, firstOfTop)), *output+"-places")
 	return job, nil
+}
+
+type counted = engine.KV[string, int64]
+
+// sameKey is the condition of a join of KVs.
+func sameKey[V, W any](l *engine.KV[string, V], r *engine.KV[string, W]) engine.Match {
+	return engine.Equal(&l.Key, &r.Key)
 }
 
 func main() { local.Main(Job) }
