@@ -10,8 +10,8 @@ package connector
 import (
 	"fletch/engine"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 )
 
 // Permanent marks an error that another try would not fix, such as a missing table or a wrong password. It returns nil if err is nil.
