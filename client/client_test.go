@@ -18,6 +18,7 @@ import (
 
 	"fletch/api"
 	"fletch/internal/auth/trust"
+	"fletch/internal/coord/jobid"
 	"fletch/internal/plan"
 	"fletch/report"
 )
@@ -196,7 +197,7 @@ func TestRefusalIsFinal(t *testing.T) {
 func TestSubmitIsSentAgain(t *testing.T) {
 	c := start(t, 2)
 	c.mu.breakAt = 1
-	s := Submission{ID: report.NewID("a job"), Graph: &plan.Graph{Job: "a job"}}
+	s := Submission{ID: jobid.New("a job"), Graph: &plan.Graph{Job: "a job"}}
 	warnings, err := c.client(t, testTimeout, 0, 1).Submit(t.Context(), s)
 	if err != nil || len(warnings) != 1 || c.mu.submitted[s.ID] != 2 {
 		t.Fatalf("%q, %v, %v", warnings, err, c.mu.submitted)

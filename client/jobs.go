@@ -15,12 +15,13 @@ import (
 	"fletch/fault"
 	"fletch/internal/coord/backoff"
 	"fletch/internal/plan"
+	"fletch/internal/render"
 	"fletch/report"
 )
 
 // Submission describes a job to submit.
 type Submission struct {
-	ID           string // from NewID
+	ID           string // of lower-case letters, digits and hyphens; Run chooses one if it is empty
 	Graph        *plan.Graph
 	Plugin       string // SHA-256 of a plugin that the cluster has
 	Program      string // SHA-256 of the program that opens the plugin, which the cluster has too; empty: the workers' own
@@ -279,7 +280,7 @@ func jobOf(m *api.Job) (Job, error) {
 	if err != nil {
 		return Job{}, fmt.Errorf("read the master's answer: %w", err)
 	}
-	return Job{Job: r.WithLists(), User: m.GetUser(), Submitted: time.Unix(0, m.GetSubmittedUnixNanos()).UTC(), Holdings: m.GetHoldings().Report()}, nil
+	return Job{Job: render.WithLists(*r), User: m.GetUser(), Submitted: time.Unix(0, m.GetSubmittedUnixNanos()).UTC(), Holdings: m.GetHoldings().Report()}, nil
 }
 
 func jobsOf(list []*api.Job) ([]Job, error) {

@@ -11,7 +11,7 @@ import (
 	"fletch/connector"
 	"fletch/engine"
 	"fletch/fault"
-	"fletch/report"
+	"fletch/internal/render"
 )
 
 // TestCancelAfterRollback cancels a job whose commit waits for a lock. Its parent process must learn that nothing is published.
@@ -40,7 +40,7 @@ func TestCancelAfterRollback(t *testing.T) {
 		},
 	})
 	var shown strings.Builder
-	if _, err := Run(ctx, job, Config{status: status{file: file}, progress: report.NewProgress(&shown, report.Display{})}); fault.ClassOf(err) != fault.Cancelled {
+	if _, err := Run(ctx, job, Config{status: status{file: file}, progress: render.NewProgress(&shown, render.Display{})}); fault.ClassOf(err) != fault.Cancelled {
 		t.Fatal(err)
 	}
 	if reported, _ := os.ReadFile(file.Name()); ParseStatus(string(reported)).Publishing != "" {

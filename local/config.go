@@ -14,11 +14,11 @@ import (
 
 	"fletch/internal/auth/mask"
 	"fletch/internal/plan"
+	"fletch/internal/render"
 	"fletch/internal/submit/rerun"
 	"fletch/internal/sys/machine"
 	"fletch/internal/text/terminal"
 	"fletch/internal/text/units"
-	"fletch/report"
 	"fletch/storage"
 )
 
@@ -100,7 +100,7 @@ type Config struct {
 
 	status   status           // where Main reports to the parent process
 	stdout   *os.File         // where Main wants the output - printed; nil: os.Stdout
-	progress *report.Progress // of Main; it ends before that output is printed
+	progress *render.Progress // of Main; it ends before that output is printed
 	args     *[]string        // of Main, for the journal; a pointer keeps Config comparable
 	warned   *rerun.Warnings  // what warn has told the user
 

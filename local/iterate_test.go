@@ -12,8 +12,8 @@ import (
 
 	"fletch/engine"
 	"fletch/format/textio"
+	"fletch/internal/render"
 	"fletch/local"
-	"fletch/report"
 )
 
 type numbers = engine.Dataset[int64]
@@ -122,7 +122,7 @@ func TestManyRounds(t *testing.T) {
 		t.Errorf("%+v", done)
 	}
 	var summary strings.Builder
-	if report.Summary(&summary, done); !strings.Contains(summary.String(), "loop of stage 1, Iterate (local/iterate_test.go:") ||
+	if render.Summary(&summary, done); !strings.Contains(summary.String(), "loop of stage 1, Iterate (local/iterate_test.go:") ||
 		!strings.Contains(summary.String(), "ended at its maximum of 60 rounds") {
 		t.Error(summary.String())
 	}

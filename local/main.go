@@ -25,6 +25,7 @@ import (
 	"fletch/internal/diag/failpoint"
 	"fletch/internal/plan"
 	"fletch/internal/plan/planner"
+	"fletch/internal/render"
 	"fletch/internal/submit/rerun"
 	"fletch/internal/sys/machine"
 	"fletch/internal/sys/platform"
@@ -102,7 +103,7 @@ func mainCode(declare func(args []string) (*engine.Job, error), args []string, s
 	code := exitCode(ctx, err)
 	if code != ExitDone && out.State != report.Succeeded && out.Checkpoints != "" && config.RunID == "" && status.file == nil { // otherwise fletch run names its own command
 		command := slices.Concat([]string{"env", "FLETCH_RESUME=1", "FLETCH_CHECKPOINTS=" + out.Checkpoints, os.Args[0]}, args)
-		fmt.Fprint(os.Stderr, mask.Own().Text(report.ResumeHint(command)))
+		fmt.Fprint(os.Stderr, mask.Own().Text(render.ResumeHint(command)))
 	}
 	return code
 }
@@ -223,7 +224,7 @@ func interruptible(status status) context.Context {
 
 // explain prints the job's plan.
 func explain(ctx context.Context, w io.Writer, job *engine.Job, config Config) error {
-	config.progress = report.NewProgress(os.Stderr, report.Display{}) // for warnings
+	config.progress = render.NewProgress(os.Stderr, render.Display{}) // for warnings
 	defer config.progress.Done()
 	err := eachTry(ctx, job, config, func(p *prepared) error { return cmp.Or(p.explain(w), errExplained) })
 	if errors.Is(err, errExplained) {
@@ -240,7 +241,7 @@ func (p *prepared) explain(w io.Writer) error {
 		e := json.NewEncoder(terminal.JSON(w))
 		e.SetIndent("", "  ")
 		notes := append(plan.ListingNotes(p.graph), p.plan.Notes...)
-		return e.Encode(report.Plan{Graph: plan.Reordered(p.graph, p.stages), Stages: p.stages, Notes: notes})
+		return e.Encode(render.Plan{Graph: plan.Reordered(p.graph, p.stages), Stages: p.stages, Notes: notes})
 	}
 	_, err := io.WriteString(w, terminal.Lines(planner.Explain(p.graph, p.plan, plan.Facts{Splits: p.splits, Partitions: p.config.Partitions})))
 	return err
@@ -248,8 +249,8 @@ func (p *prepared) explain(w io.Writer) error {
 
 // show runs the job with progress on standard error. If the result is to be JSON, it writes that to result.
 func show(ctx context.Context, result io.Writer, job *engine.Job, config Config) (report.Job, error) {
-	display := report.DisplayOf(cmp.Or(config.status.stderr, os.Stderr))
-	progress := report.NewProgress(os.Stderr, display)
+	display := render.DisplayOf(cmp.Or(config.status.stderr, os.Stderr))
+	progress := render.NewProgress(os.Stderr, display)
 	config.Log, config.progress = slog.New(slog.NewTextHandler(mask.Own().Writer(progress), nil)), progress
 	onProgress := func(j report.Job) { progress.Update(time.Now(), j) }
 	if config.Quiet {
@@ -263,12 +264,12 @@ func show(ctx context.Context, result io.Writer, job *engine.Job, config Config)
 	unshown := out
 	unshown.Warnings = config.warned.Add(out.Warnings...)
 	if err == nil && !config.Quiet && !config.JSON {
-		report.Summary(os.Stderr, unshown)
+		render.Summary(os.Stderr, unshown)
 	} else {
-		report.Warnings(os.Stderr, unshown)
+		render.Warnings(os.Stderr, unshown)
 	}
 	if config.JSON {
-		failed := report.JSON(result, out)
+		failed := render.JSON(result, out)
 		if failed != nil && err == nil {
 			return out, fmt.Errorf("the job's outputs are published, but: write the result: %w", failed)
 		}

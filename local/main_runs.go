@@ -14,6 +14,7 @@ import (
 
 	"fletch/engine"
 	"fletch/internal/auth/mask"
+	"fletch/internal/render"
 	"fletch/internal/text/terminal"
 	"fletch/report"
 )
@@ -41,7 +42,7 @@ func parseRunsCommand(text string, config Config) (c runsCommand, _ error) {
 
 // main performs the command, prints its result to w, and returns the exit code.
 func (c runsCommand) main(ctx context.Context, w io.Writer, job *engine.Job, config Config) int {
-	config.progress = report.NewProgress(os.Stderr, report.Display{}) // for warnings
+	config.progress = render.NewProgress(os.Stderr, render.Display{}) // for warnings
 	defer config.progress.Done()
 	perform := c.inspect
 	if c.verb == "abandon" {
@@ -60,9 +61,9 @@ func (c runsCommand) main(ctx context.Context, w io.Writer, job *engine.Job, con
 
 func (c runsCommand) inspect(ctx context.Context, w io.Writer, job *engine.Job, config Config) (err error) {
 	var found report.Runs
-	text := report.RunDetails
+	text := render.RunDetails
 	if c.verb == "list" {
-		config.RunID, text = "", report.RunTable
+		config.RunID, text = "", render.RunTable
 	}
 	if c.verb == "find" {
 		found, err = FindRuns(ctx, job, config, c.file)
@@ -111,7 +112,7 @@ func abandonAndPrint(ctx context.Context, w io.Writer, job *engine.Job, config C
 	if result.Outputs == nil {
 		result.Outputs = []report.AbandonedOutput{}
 	}
-	return printResult(w, config, result, report.AbandonedSummary)
+	return printResult(w, config, result, render.AbandonedSummary)
 }
 
 // ask asks a question on standard error. The end of the input means no, and so does an interrupt.

@@ -13,6 +13,7 @@ import (
 	"fletch/internal/auth/mask"
 	"fletch/internal/commit/steps"
 	"fletch/internal/control/planlog"
+	"fletch/internal/coord/jobid"
 	"fletch/internal/coord/lease"
 	"fletch/internal/coord/outcome"
 	"fletch/internal/plan"
@@ -67,7 +68,7 @@ func eachTry(ctx context.Context, job *engine.Job, config Config, use func(*prep
 			}
 			config.status.outputs(job)
 		}
-		p := &prepared{config: config, job: job, id: report.NewID(job.Name()), try: t, timesDir: timesDir}
+		p := &prepared{config: config, job: job, id: jobid.New(job.Name()), try: t, timesDir: timesDir}
 		defer p.close()
 		if err = p.listAndPlan(ctx); errors.As(err, new(*plan.ResumeError)) && own == 0 {
 			own = p.graph.Submitted

@@ -9,6 +9,7 @@ import (
 	"fletch/engine"
 	"fletch/fault"
 	"fletch/internal/commit/steps"
+	"fletch/internal/coord/jobid"
 	"fletch/internal/plan"
 	"fletch/internal/submit/rerun"
 	"fletch/report"
@@ -65,7 +66,7 @@ func withSteps(job *engine.Job, config Config, use func(*steps.Job) error) error
 	}
 	job, timesDir, err := findTimesDir(job, config)
 	for try := (rerun.Try{}); err == nil; {
-		p := &prepared{config: config, job: job, id: report.NewID(job.Name()), try: try, timesDir: timesDir, idle: true}
+		p := &prepared{config: config, job: job, id: jobid.New(job.Name()), try: try, timesDir: timesDir, idle: true}
 		if err = p.describe(); err == nil {
 			p.openSteps()
 			err = use(p.steps)

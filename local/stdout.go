@@ -19,8 +19,8 @@ import (
 	"fletch/fault"
 	"fletch/internal/coord/backoff"
 	"fletch/internal/plan"
+	"fletch/internal/render"
 	"fletch/internal/text/terminal"
-	"fletch/report"
 	"fletch/storage"
 )
 
@@ -33,7 +33,7 @@ var (
 type stdoutOutput struct {
 	ctx      context.Context // interrupts printing
 	stdout   *os.File
-	progress *report.Progress // nil if there is none
+	progress *render.Progress // nil if there is none
 	dir      string           // of the parts; its owner removes it
 }
 

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
-	"fletch/report"
+	"fletch/internal/coord/jobid"
 )
 
 // interceptPings makes a master call before ahead of each Ping to another master. An error fails the Ping. Raft has connections of its
@@ -62,7 +62,7 @@ func TestSlowConfirmation(t *testing.T) {
 			}
 			return nil
 		})
-		status, text := c.ask(http.MethodGet, "jobs/"+report.NewID("later"))
+		status, text := c.ask(http.MethodGet, "jobs/"+jobid.New("later"))
 		if l == nil || leader.leading.Load() != l {
 			return false
 		}

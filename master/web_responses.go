@@ -5,6 +5,7 @@ import (
 
 	"fletch/api"
 	"fletch/internal/plan"
+	"fletch/internal/render"
 	"fletch/master/state"
 	"fletch/master/view"
 	"fletch/report"
@@ -89,7 +90,7 @@ const maxRunning = 2000
 func jobResponseOf(s *state.Job, running []view.Attempt, waits string) jobResponse {
 	j := view.Job(s, running, time.Now())
 	j.Waits = waits
-	return jobResponse{Job: j.WithLists(), User: s.User, Submitted: s.Submitted, Progress: view.Done(&j)}
+	return jobResponse{Job: render.WithLists(j), User: s.User, Submitted: s.Submitted, Progress: view.Done(&j)}
 }
 
 func clusterOf(m *api.StatusReply, decisions []decision) clusterResponse {

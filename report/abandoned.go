@@ -1,13 +1,5 @@
 package report
 
-import (
-	"cmp"
-	"fmt"
-	"io"
-
-	"fletch/internal/text/terminal"
-)
-
 // Abandoned is the result of giving up an unfinished run.
 type Abandoned struct {
 	// RunID is the run's name. It is empty if only leftovers of unknown runs were removed.
@@ -25,19 +17,4 @@ type AbandonedOutput struct {
 	State string `json:"state"`
 	// Error says why the output could not be reached. What is staged there has stayed.
 	Error string `json:"error,omitempty"`
-}
-
-// AbandonedSummary writes which outputs have the rows of an abandoned run, and what was removed.
-func AbandonedSummary(w io.Writer, a Abandoned) {
-	if a.RunID != "" {
-		fmt.Fprintf(w, "run %s\n", terminal.Line(a.RunID))
-	}
-	table := []*column{{}, {}, {}}
-	for _, o := range a.Outputs {
-		addRow(table, cmp.Or(o.Path, "an output that the job no longer has"), o.State, unwrapped(o.Error))
-	}
-	writeTable(w, "  ", table)
-	for _, note := range a.Notes {
-		fmt.Fprintln(w, terminal.Line(note))
-	}
 }

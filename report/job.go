@@ -1,22 +1,14 @@
-// Package report shows the progress of a job and its result: Progress while it runs, Summary and JSON at the end. The
-// owner of the job calls Update with a snapshot several times a second. The package starts no goroutine and reads no
-// clock. It knows jobs as the plain values below, whether the embedded engine or a cluster runs them.
-//
-// local.Run returns a [Job], and package client reports the same for a cluster. Releases keep the names of this package
-// compatible, but may reword the text that it prints for people.
-//
-// On a terminal, Progress redraws a line for each stage in place; elsewhere it prints plain lines. Sizes are decimal: 1
-// MB is 10^6 bytes.
+// Package report has the plain values that describe a job, its runs and its user. local.Run returns a [Job], and package
+// client reports the same for a cluster. They are also what the commands print with --json, and
+// docs/reference/json-output.md describes their fields.
 package report
 
 import (
-	"io"
 	"time"
 
 	"fletch/internal/diag/joinrows"
 	"fletch/internal/diag/warning"
 	"fletch/internal/plan"
-	"fletch/internal/text/terminal"
 )
 
 // State is the lifecycle state of a job.
@@ -116,14 +108,6 @@ type EarlierOutput struct {
 	Quarantined int64  `json:"quarantined"` // records that it has added to the output's quarantine
 }
 
-// RunTitle names the job's run for people, as in "monday (redo)". It is empty if the run has no name.
-func (j *Job) RunTitle() string {
-	if j.Repair == "" {
-		return j.RunID
-	}
-	return j.RunID + " (" + j.Repair + ")"
-}
-
 // WithCounters returns the job with the counters and the warnings that are in the sums of its tasks' counters. Stages must be set.
 // The row counts of joins are neither.
 func (j Job) WithCounters(sums map[string]int64) Job {
@@ -137,71 +121,4 @@ func (j Job) WithCounters(sums map[string]int64) Job {
 		return 0
 	})
 	return j
-}
-
-// WithLists returns the job with its nil lists replaced by empty ones, so that JSON never shows them as null.
-func (j Job) WithLists() Job {
-	if j.Stages == nil {
-		j.Stages = []Stage{}
-	}
-	if j.Outputs == nil {
-		j.Outputs = []Output{}
-	}
-	if j.Counters == nil {
-		j.Counters = map[string]int64{}
-	}
-	if j.Advice == nil {
-		j.Advice = []Advice{}
-	}
-	if j.Events == nil {
-		j.Events = []Event{}
-	}
-	return j
-}
-
-// JSON writes the job as indented JSON.
-func JSON(w io.Writer, j Job) error { return terminal.PrintJSON(w, j.WithLists()) }
-
-// bytesRead returns what the stages have read from files, in the attempts that have won or are running.
-func (j *Job) bytesRead() (n int64) {
-	for i := range j.Stages {
-		if s := &j.Stages[i]; s.ExpectedBytes > 0 {
-			n += s.Metrics.BytesIn
-		}
-	}
-	return n
-}
-
-func (s *Stage) started() bool { return s.Attempts > 0 || s.Running > 0 || s.Completed > 0 }
-
-func (s *Stage) ended() bool { return s.Tasks > 0 && s.Completed >= s.Tasks }
-
-// done returns the finished share of the stage. It is 1 only if the stage has ended. Masters before 1.9 send no Progress. The number of
-// finished tasks then counts if it is ahead of the bytes read, or if their total is unknown.
-func (s *Stage) done() float64 {
-	if s.ended() {
-		return 1
-	}
-	if s.makesCalls() {
-		return min(float64(s.answered())/max(s.requests(), 1), 0.99)
-	}
-	if s.Progress > 0 {
-		return min(s.Progress, 0.99)
-	}
-	var share float64
-	if s.Tasks > 0 {
-		share = float64(s.Completed) / float64(s.Tasks)
-	}
-	if s.ExpectedBytes > 0 {
-		share = max(share, float64(s.Metrics.BytesIn)/float64(s.ExpectedBytes))
-	}
-	return min(share, 0.99)
-}
-
-// Plan is what a job prints with --explain and --json.
-type Plan struct {
-	Graph  *plan.Graph  `json:"graph"`
-	Stages []plan.Stage `json:"stages"`
-	// Notes say what the job would take from earlier runs, or replace.
-	Notes []string `json:"notes,omitempty"`
 }

@@ -16,6 +16,7 @@ import (
 	"fletch/bench/report"
 	"fletch/client"
 	"fletch/internal/auth/trust"
+	"fletch/internal/coord/jobid"
 	"fletch/internal/plan"
 	"fletch/plugins"
 	rep "fletch/report"
@@ -26,7 +27,7 @@ import (
 // in this process, on the same machine.
 func control(ctx context.Context, c Config) (rows []report.Row, err error) {
 	err = simulated(ctx, c, instant, func(ctx context.Context, l *localCluster, cluster *client.Client, _ func()) error {
-		done, err := l.manyTasks(ctx, cluster, rep.NewID("many"))
+		done, err := l.manyTasks(ctx, cluster, jobid.New("many"))
 		if err != nil {
 			return err
 		}

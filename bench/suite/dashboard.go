@@ -18,7 +18,7 @@ import (
 
 	"fletch/bench/report"
 	"fletch/client"
-	rep "fletch/report"
+	"fletch/internal/coord/jobid"
 )
 
 // openPages is how many pages show the job.
@@ -92,7 +92,7 @@ func (l *localCluster) runWithPages(ctx context.Context, cluster *client.Client,
 	if err != nil {
 		return w, err
 	}
-	w.job = rep.NewID("many")
+	w.job = jobid.New("many")
 	polling, stop := context.WithCancel(ctx)
 	var g errgroup.Group
 	for range n {

@@ -12,6 +12,7 @@ import (
 
 	"fletch/bench/report"
 	"fletch/client"
+	"fletch/internal/coord/jobid"
 	"fletch/internal/submit/describe"
 	"fletch/plugins"
 	rep "fletch/report"
@@ -134,7 +135,7 @@ func (l *localCluster) submit(ctx context.Context, cluster *client.Client, plugi
 	if err := errors.Join(cluster.PutPlugin(ctx, l.program, program), cluster.GivePlugin(ctx, plugin, sha256)); err != nil {
 		return 0, err
 	}
-	id := rep.NewID(job.Graph.Job)
+	id := jobid.New(job.Graph.Job)
 	if _, err := cluster.Submit(ctx, client.Submission{ID: id, Graph: job.Graph, Plugin: sha256, Program: program, Args: args}); err != nil {
 		return 0, err
 	}

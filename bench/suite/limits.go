@@ -14,7 +14,7 @@ import (
 	"fletch/client"
 	"fletch/engine"
 	"fletch/format/textio"
-	rep "fletch/report"
+	"fletch/internal/coord/jobid"
 	"fletch/test/fakeworker"
 )
 
@@ -70,7 +70,7 @@ func (l *localCluster) sortSparse(ctx context.Context, cluster *client.Client, t
 	if err != nil {
 		return client.Job{}, err
 	}
-	return l.runUnopened(ctx, cluster, client.Submission{ID: rep.NewID("sort"), Graph: graph, Partitions: partitions, SingleAttempts: true})
+	return l.runUnopened(ctx, cluster, client.Submission{ID: jobid.New("sort"), Graph: graph, Partitions: partitions, SingleAttempts: true})
 }
 
 // pretendToSort ends an attempt at once, as if it had spread its split evenly over the partitions.

@@ -16,6 +16,7 @@ import (
 	"fletch/api"
 	"fletch/client"
 	"fletch/cmd/fletch/config"
+	"fletch/internal/render"
 	"fletch/internal/text/terminal"
 	"fletch/report"
 )
@@ -56,12 +57,12 @@ func printJobs(c *cli.Context, jobs []client.Job) error {
 		j := &jobs[i]
 		rows = append(rows, []string{
 			j.ID, string(j.State), time.Duration(j.Seconds * float64(time.Second)).Round(time.Millisecond).String(),
-			j.Submitted.Local().Format(time.DateTime), j.User, j.RunTitle(),
+			j.Submitted.Local().Format(time.DateTime), j.User, render.RunTitle(&j.Job),
 		})
 	}
 	titles := "JOB STATE TIME SUBMITTED USER"
 	// Without named runs, scripts get the columns of version 1.9.
-	if slices.ContainsFunc(jobs, func(j client.Job) bool { return j.RunTitle() != "" }) {
+	if slices.ContainsFunc(jobs, func(j client.Job) bool { return render.RunTitle(&j.Job) != "" }) {
 		titles += " RUN"
 	}
 	return printTable(c.App.Writer, titles, rows)
@@ -72,7 +73,7 @@ func jobStatusCommand() *cli.Command {
 		func(ctx context.Context, c *cli.Context, cluster *client.Client) (client.Job, error) {
 			return findJob(ctx, cluster, c.Args().First())
 		}, func(c *cli.Context, j client.Job) error {
-			report.Summary(c.App.Writer, j.Job)
+			render.Summary(c.App.Writer, j.Job)
 			return nil
 		})
 }

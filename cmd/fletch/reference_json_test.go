@@ -17,6 +17,7 @@ import (
 	"fletch/cmd/fletch/doctor"
 	"fletch/cmd/fletch/internal/inspect"
 	"fletch/internal/plan"
+	"fletch/internal/render"
 	"fletch/report"
 )
 
@@ -42,7 +43,7 @@ var jsonHeadings = map[reflect.Type]string{
 	reflect.TypeFor[detachJSON]():        "Job ID",
 	reflect.TypeFor[client.LogLine]():    "Log line",
 	reflect.TypeFor[explainJSON]():       "Plan text",
-	reflect.TypeFor[report.Plan]():       "Plan",
+	reflect.TypeFor[render.Plan]():       "Plan",
 	reflect.TypeFor[client.Status]():     "Cluster status",
 	reflect.TypeFor[client.Master]():     "Master",
 	reflect.TypeFor[client.Worker]():     "Worker",

@@ -5,7 +5,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"fletch/report"
+	"fletch/internal/render"
 )
 
 // commandLine is the key under which the App's Metadata has the words of the command line.
@@ -29,5 +29,5 @@ func resumeHint(c *cli.Context, runID, dir string) string {
 	if !c.IsSet("checkpoints") {
 		flags = append(flags, "--checkpoints", dir)
 	}
-	return report.ResumeHint(slices.Concat(words[:at], flags, words[at:]))
+	return render.ResumeHint(slices.Concat(words[:at], flags, words[at:]))
 }

@@ -14,7 +14,7 @@ import (
 	"fletch/client"
 	"fletch/cmd/fletch/top"
 	"fletch/internal/coord/backoff"
-	"fletch/report"
+	"fletch/internal/render"
 )
 
 func jobTopCommand() *cli.Command {
@@ -28,7 +28,7 @@ func jobTopCommand() *cli.Command {
 }
 
 // showTop prints one snapshot, or keeps redrawing if w is a terminal and JSON was not requested.
-func showTop(ctx context.Context, w io.Writer, display report.Display, cluster topSource, out output) error {
+func showTop(ctx context.Context, w io.Writer, display render.Display, cluster topSource, out output) error {
 	if display.Size != nil && !out.json {
 		return watchTop(ctx, w, display, cluster)
 	}
@@ -68,7 +68,7 @@ type topSource interface {
 }
 
 // watchTop draws the cluster on the terminal's alternate screen until ctx ends.
-func watchTop(ctx context.Context, w io.Writer, display report.Display, cluster topSource) (err error) {
+func watchTop(ctx context.Context, w io.Writer, display render.Display, cluster topSource) (err error) {
 	if _, err := io.WriteString(w, enterScreen); err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/client"
+	"fletch/internal/render"
 	"fletch/report"
 )
 
@@ -44,7 +45,7 @@ func (c *busyCluster) Job(context.Context, string) (client.Job, error) {
 	return j, nil
 }
 
-var terminal80x24 = report.Display{Size: func() (int, int) { return 80, 24 }}
+var terminal80x24 = render.Display{Size: func() (int, int) { return 80, 24 }}
 
 // TestTop watches a cluster for ten frames. Each has the old job that still runs, and the terminal is left as it was.
 func TestTop(t *testing.T) {

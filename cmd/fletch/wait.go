@@ -13,6 +13,7 @@ import (
 
 	"fletch/client"
 	"fletch/cmd/fletch/config"
+	"fletch/internal/render"
 	"fletch/internal/submit/rerun"
 	"fletch/internal/submit/upload"
 	"fletch/internal/text/terminal"
@@ -62,13 +63,13 @@ func (v *viewer) section() config.Section {
 
 // warn shows the warnings that are new, even with --quiet.
 func (v *viewer) warn(w io.Writer, warnings []string) {
-	report.Warnings(w, report.Job{Warnings: v.warned.Add(warnings...)})
+	render.Warnings(w, report.Job{Warnings: v.warned.Add(warnings...)})
 }
 
 // follow shows a job's progress until the job has ended, and then its result. It returns the job's error, or an error
 // that says how to return to the job.
 func (v *viewer) follow(ctx context.Context, c *cli.Context, cluster *client.Client, id string) error {
-	progress := report.NewProgress(c.App.ErrWriter, displayOf(c.App.ErrWriter))
+	progress := render.NewProgress(c.App.ErrWriter, displayOf(c.App.ErrWriter))
 	j, err := cluster.Watch(ctx, id, func(j report.Job) {
 		if j.State != report.Succeeded { // otherwise they end the summary
 			v.warn(progress, j.Warnings)
@@ -127,17 +128,17 @@ func (v *viewer) follow(ctx context.Context, c *cli.Context, cluster *client.Cli
 		fmt.Fprintf(c.App.ErrWriter, "error: %s\n%s", terminal.Lines(j.Error), hint)
 		return exitCode(local.ExitFailed)
 	case !v.json && !v.quiet:
-		report.Summary(c.App.ErrWriter, unshown)
+		render.Summary(c.App.ErrWriter, unshown)
 	default:
-		report.Warnings(c.App.ErrWriter, unshown)
+		render.Warnings(c.App.ErrWriter, unshown)
 	}
 	return nil
 }
 
 // displayOf returns the properties of the display that progress is written to.
-func displayOf(w io.Writer) report.Display {
+func displayOf(w io.Writer) render.Display {
 	if f, ok := w.(*os.File); ok {
-		return report.DisplayOf(f)
+		return render.DisplayOf(f)
 	}
-	return report.Display{}
+	return render.Display{}
 }

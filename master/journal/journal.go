@@ -13,6 +13,7 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/plan"
+	"fletch/internal/render"
 	"fletch/master/state"
 	"fletch/master/view"
 	"fletch/report"
@@ -120,7 +121,7 @@ func (w *Writer) changed(dst []byte, c state.Change) []byte {
 		dst = line(dst, Note{"note", w.at(e.At), e.Text, e.Incident})
 	}
 	if c.After.Status.Ended() {
-		end := End{Event: "end", At: w.at(c.After.Finished), Job: w.Describe(c.After, c.After.Finished).WithLists()}
+		end := End{Event: "end", At: w.at(c.After.Finished), Job: render.WithLists(w.Describe(c.After, c.After.Finished))}
 		if c.After.Status != state.Succeeded && c.Before != nil {
 			end.Counters = end.Job.WithCounters(c.Before.Counters()).Counters
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"fletch/internal/plan"
+	"fletch/internal/render"
 	"fletch/master/state"
 	"fletch/report"
 )
@@ -46,7 +47,7 @@ func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 	}
 	out.Priority = j.Settings.Priority
 	out.CPUSeconds, out.PeakMemoryBytes = j.Usage.CPU.Seconds(), j.Usage.PeakBytes
-	out.NameInputs(graph, executed)
+	nameInputs(&out, graph, executed)
 	out.Loops = loops(j, &out)
 	if !j.Unlisted {
 		out.Notes = append(plan.ListingNotes(j.Graph), j.Notes...)
@@ -105,7 +106,7 @@ func Done(j *report.Job) float64 {
 	if j.State == report.Succeeded {
 		return 1
 	}
-	if share, ok := j.CallShare(); ok {
+	if share, ok := render.CallShare(j); ok {
 		return share
 	}
 	done := 0.0

@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"fletch/client"
+	"fletch/internal/coord/jobid"
 	"fletch/internal/plan"
 	"fletch/plugins"
 	"fletch/report"
@@ -128,7 +129,7 @@ func submitAlone(t *testing.T, c *harness.Cluster, path string, graph *plan.Grap
 	sum, _, err := plugins.Sum(path)
 	harness.Must(t, err)
 	harness.Must(t, cl.PutPlugin(ctx, path, sum))
-	id = report.NewID(graph.Job)
+	id = jobid.New(graph.Job)
 	_, err = cl.Submit(ctx, client.Submission{ID: id, Plugin: sum, Graph: graph, Args: args, SingleAttempts: true})
 	return id, err
 }

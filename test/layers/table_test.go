@@ -17,7 +17,7 @@ var layers = []layer{
 	{"operators", "engine/internal", "system data runtime plan exec"},
 	{"engine", "engine", "data runtime plan exec operators"},
 	{"connector", "connector", "system data runtime plan exec engine"},
-	{"report", "report", "plan /internal/diag"},
+	{"report", "report internal/render", "plan /internal/diag"},
 	{"commit", "internal/commit", "system data plan files storage exec report"},
 	{"format", "format internal/probe", "system data runtime plan files storage exec engine connector /internal/commit/dirstore"},
 	{"attempt", "worker/attempt worker/internal", "system data runtime plan files storage shuffle exec /internal/commit/checkpoint"},

@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"fletch/client"
+	"fletch/internal/render"
 	"fletch/internal/text/terminal"
 	"fletch/internal/text/units"
 	"fletch/report"
@@ -90,7 +91,7 @@ func (v View) jobs() []string {
 		if tasks > 0 {
 			share, count = bar(percents, 100*len(j.Stages)), fmt.Sprintf("%d/%d", done, tasks)
 		}
-		if answered, ok := j.CallShare(); ok {
+		if answered, ok := render.CallShare(&j.Job); ok {
 			share = fmt.Sprintf("%s %d%%", bar(int(100*answered), 100), int(100*answered))
 		}
 		if at == "" {

@@ -11,6 +11,7 @@ import (
 	"math"
 	"slices"
 
+	"fletch/internal/text/units"
 	"fletch/master/journal"
 	"fletch/report"
 )
@@ -96,7 +97,7 @@ func say(kind string, stage int, cost float64, format string, args ...any) *repo
 
 func seconds(micros float64) float64 { return math.Round(max(micros, 0)/1e3) / 1e3 }
 
-func duration(micros float64) string { return report.Duration(micros / 1e6) }
+func duration(micros float64) string { return units.Duration(micros / 1e6) }
 
 func percent(share float64) string {
 	if share > 0 && share < 0.01 {

@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"fletch/api"
+	"fletch/internal/coord/jobid"
 	"fletch/internal/plan"
 	"fletch/internal/submit/describe"
 	"fletch/internal/submit/rerun"
 	"fletch/plugins"
-	"fletch/report"
 )
 
 // CancelWait is how long a submitter that is interrupted waits for the end of the job that it has cancelled.
@@ -61,7 +61,7 @@ func (c *Command) Submit(ctx context.Context) (id string, err error) {
 			return err
 		}
 		if id = c.ID; id == "" || t.Finishes {
-			id = report.NewID(job.Graph.Job)
+			id = jobid.New(job.Graph.Job)
 		}
 		err = c.add(ctx, id, job)
 		switch busy, is := errors.AsType[*plan.BusyError](err); {

@@ -1,5 +1,5 @@
 // Package overview merges what a job's outputs and its record know of its runs into one list. It is pure. Package steps
-// gathers the facts, and package report prints the result.
+// gathers the facts, and package render prints the result.
 package overview
 
 import (

@@ -1,9 +1,10 @@
-package report
+package render
 
 import (
 	"fmt"
 
 	"fletch/internal/text/units"
+	"fletch/report"
 )
 
 // layout divides the columns of a terminal among the cells of a stage's line: name, bar, tasks, rows, bytes, rate,
@@ -17,20 +18,20 @@ type layout struct {
 // fact is one of the figures after the bar.
 type fact struct {
 	columns int // enough for nearly every value
-	text    func(s *Stage, speed string) string
+	text    func(s *report.Stage, speed string) string
 }
 
 // facts are in the order in which a narrow terminal leaves them out.
 var facts = []fact{
-	{len("99.9 M rows"), func(s *Stage, _ string) string { return units.Plural(units.Count(s.Metrics.RowsIn), "row") }},
-	{len("99.9 GB"), func(s *Stage, _ string) string {
+	{len("99.9 M rows"), func(s *report.Stage, _ string) string { return units.Plural(units.Count(s.Metrics.RowsIn), "row") }},
+	{len("99.9 GB"), func(s *report.Stage, _ string) string {
 		if s.Metrics.BytesIn == 0 {
 			return ""
 		}
 		return units.Bytes(s.Metrics.BytesIn)
 	}},
-	{len("99.9 MB/s"), func(_ *Stage, speed string) string { return speed }},
-	{len("59m59s"), func(s *Stage, _ string) string { return Duration(s.Seconds) }},
+	{len("99.9 MB/s"), func(_ *report.Stage, speed string) string { return speed }},
+	{len("59m59s"), func(s *report.Stage, _ string) string { return units.Duration(s.Seconds) }},
 }
 
 const gap = "  " // between two cells
@@ -42,7 +43,7 @@ const (
 )
 
 // layout returns the layout for lines of this width.
-func (st style) layout(width int, stages []Stage) layout {
+func (st style) layout(width int, stages []report.Stage) layout {
 	l := layout{style: st, bar: minBarColumns, facts: facts}
 	full := 0
 	for i := range stages {
@@ -76,13 +77,13 @@ func (st style) layout(width int, stages []Stage) layout {
 }
 
 // stage writes the line of one stage.
-func (l *layout) stage(to *line, s *Stage, speed string) {
+func (l *layout) stage(to *line, s *report.Stage, speed string) {
 	to.add(plainText, pad(l.style.shorten(l.style.label(s), l.name), l.name, false)+gap)
 	color := busy
-	if s.ended() {
+	if hasEnded(s) {
 		color = complete
 	}
-	full, rest := l.style.bar(s.done(), l.bar)
+	full, rest := l.style.bar(doneShare(s), l.bar)
 	to.add(color, full)
 	to.add(faint, rest)
 	to.add(plainText, gap+pad(ofTasks(s.Completed, s.Tasks), l.tasks, true))
@@ -92,4 +93,4 @@ func (l *layout) stage(to *line, s *Stage, speed string) {
 }
 
 // label returns the text before a stage's bar.
-func (st style) label(s *Stage) string { return fmt.Sprintf("%d %s", s.ID, st.text(s.Name)) }
+func (st style) label(s *report.Stage) string { return fmt.Sprintf("%d %s", s.ID, st.text(s.Name)) }

@@ -1,4 +1,4 @@
-package report
+package render
 
 import (
 	"fmt"
@@ -11,6 +11,7 @@ import (
 
 	"fletch/internal/text/terminal"
 	"fletch/internal/text/units"
+	"fletch/report"
 )
 
 // The summary shortens stage names so that its lines fit into summaryColumns, but never below minName.
@@ -24,10 +25,10 @@ const minWait = 100 * time.Millisecond
 
 // Summary writes the result of a job: tables of its stages and its multi-way joins, a line about the whole job, the user's
 // counters, the outputs, the advice, and the warnings.
-func Summary(w io.Writer, j Job) {
+func Summary(w io.Writer, j report.Job) {
 	fmt.Fprintf(w, "%s\n", terminal.Line(strings.TrimSpace(j.Name+"  "+j.ID)))
 	if j.RunID != "" {
-		fmt.Fprintf(w, "run %s\n", terminal.Line(j.RunTitle()))
+		fmt.Fprintf(w, "run %s\n", terminal.Line(RunTitle(&j)))
 	}
 	if len(j.Stages) > 0 {
 		fmt.Fprint(w, "\n")
@@ -45,12 +46,12 @@ func Summary(w io.Writer, j Job) {
 		fmt.Fprint(w, callSummary(&j, &j.Stages[i]))
 	}
 	for i := range j.Loops {
-		fmt.Fprintln(w, terminal.Line(j.Loops[i].describe(&j)))
+		fmt.Fprintln(w, terminal.Line(describeLoop(&j, &j.Loops[i])))
 	}
 	for _, note := range j.Notes {
 		fmt.Fprintln(w, terminal.Line(note))
 	}
-	if j.Checkpoints != "" && j.State != Waiting && j.State != Running {
+	if j.Checkpoints != "" && j.State != report.Waiting && j.State != report.Running {
 		fmt.Fprintf(w, "its checkpoints are in %s\n", terminal.Line(j.Checkpoints))
 	}
 	if j.Priority != 0 {
@@ -92,7 +93,7 @@ func Summary(w io.Writer, j Job) {
 }
 
 // Warnings writes the warnings of a job. Commands call it when they print no summary.
-func Warnings(w io.Writer, j Job) {
+func Warnings(w io.Writer, j report.Job) {
 	for _, text := range j.Warnings {
 		fmt.Fprintf(w, "warning: %s\n", terminal.Line(text))
 	}
@@ -101,41 +102,41 @@ func Warnings(w io.Writer, j Job) {
 // stageColumns are the figures of stages that have started. A figure without meaning is left empty.
 var stageColumns = []struct {
 	title string
-	cell  func(s *Stage) string
+	cell  func(s *report.Stage) string
 }{
 	{"TASKS", tasks},
-	{"ATTEMPTS", func(s *Stage) string {
+	{"ATTEMPTS", func(s *report.Stage) string {
 		if s.Attempts <= s.Completed+s.Running {
 			return ""
 		}
 		return strconv.Itoa(s.Attempts)
 	}},
-	{"ROWS IN", func(s *Stage) string { return units.Count(s.Metrics.RowsIn) }},
-	{"ROWS OUT", func(s *Stage) string { return units.Count(s.Metrics.RowsOut) }},
-	{"QUARANTINED", func(s *Stage) string {
+	{"ROWS IN", func(s *report.Stage) string { return units.Count(s.Metrics.RowsIn) }},
+	{"ROWS OUT", func(s *report.Stage) string { return units.Count(s.Metrics.RowsOut) }},
+	{"QUARANTINED", func(s *report.Stage) string {
 		if s.FailedRecords == 0 {
 			return ""
 		}
 		return units.Count(s.FailedRecords)
 	}},
-	{"BYTES IN", func(s *Stage) string { return sizeIfAny(s.Metrics.BytesIn) }},
-	{"BYTES OUT", func(s *Stage) string { return sizeIfAny(s.Metrics.BytesOut) }},
-	{"SHUFFLED", func(s *Stage) string { return sizeIfAny(s.Metrics.ShuffleBytes) }},
-	{"PEAK", func(s *Stage) string { return sizeIfAny(s.Metrics.PeakBytes) }},
-	{"SPILLED", func(s *Stage) string {
+	{"BYTES IN", func(s *report.Stage) string { return sizeIfAny(s.Metrics.BytesIn) }},
+	{"BYTES OUT", func(s *report.Stage) string { return sizeIfAny(s.Metrics.BytesOut) }},
+	{"SHUFFLED", func(s *report.Stage) string { return sizeIfAny(s.Metrics.ShuffleBytes) }},
+	{"PEAK", func(s *report.Stage) string { return sizeIfAny(s.Metrics.PeakBytes) }},
+	{"SPILLED", func(s *report.Stage) string {
 		if s.Metrics.Spills == 0 {
 			return ""
 		}
 		return fmt.Sprintf("%s in %d", units.Bytes(s.Metrics.SpilledBytes), s.Metrics.Spills)
 	}},
-	{"WAITED", func(s *Stage) string {
+	{"WAITED", func(s *report.Stage) string {
 		wait := time.Duration(s.Metrics.SpillWaitNanos)
 		if wait < minWait {
 			return ""
 		}
-		return Duration(wait.Seconds())
+		return units.Duration(wait.Seconds())
 	}},
-	{"TIME", func(s *Stage) string { return Duration(s.Seconds) }},
+	{"TIME", func(s *report.Stage) string { return units.Duration(s.Seconds) }},
 }
 
 func sizeIfAny(bytes int64) string {
@@ -146,7 +147,7 @@ func sizeIfAny(bytes int64) string {
 }
 
 // stageTable has the names last, because they can be long.
-func stageTable(stages []Stage) []*column {
+func stageTable(stages []report.Stage) []*column {
 	table := []*column{{title: "STAGE", right: true}}
 	for _, c := range stageColumns {
 		table = append(table, &column{title: c.title, right: true})
@@ -157,7 +158,7 @@ func stageTable(stages []Stage) []*column {
 		row := []string{strconv.Itoa(s.ID)}
 		for _, c := range stageColumns {
 			cell := ""
-			if s.started() {
+			if hasStarted(s) {
 				cell = c.cell(s)
 			}
 			row = append(row, cell)
@@ -178,15 +179,15 @@ func stageTable(stages []Stage) []*column {
 }
 
 // tasks returns the number of tasks of a stage. If not all are completed, it also returns how many are.
-func tasks(s *Stage) string {
-	if s.ended() {
+func tasks(s *report.Stage) string {
+	if hasEnded(s) {
 		return strconv.Itoa(s.Tasks)
 	}
 	return ofTasks(s.Completed, s.Tasks)
 }
 
 // skew returns the line about a stage with a partition that is much larger than the others.
-func skew(s *Stage) string {
+func skew(s *report.Stage) string {
 	if s.Skew == nil {
 		return ""
 	}
@@ -196,17 +197,17 @@ func skew(s *Stage) string {
 }
 
 // totals returns the line about the whole job.
-func totals(j *Job) string {
+func totals(j *report.Job) string {
 	var words []string
 	switch j.State {
-	case Waiting, Running:
-		words = append(words, fmt.Sprintf("%s for %s", j.State, Duration(j.Seconds)))
-	case Succeeded:
-		words = append(words, "succeeded in "+Duration(j.Seconds))
+	case report.Waiting, report.Running:
+		words = append(words, fmt.Sprintf("%s for %s", j.State, units.Duration(j.Seconds)))
+	case report.Succeeded:
+		words = append(words, "succeeded in "+units.Duration(j.Seconds))
 	default:
-		words = append(words, fmt.Sprintf("%s after %s", j.State, Duration(j.Seconds)))
+		words = append(words, fmt.Sprintf("%s after %s", j.State, units.Duration(j.Seconds)))
 	}
-	read := j.bytesRead()
+	read := bytesRead(j)
 	if j.InputBytes > 0 {
 		words = append(words, input(j, read))
 	}
@@ -217,7 +218,7 @@ func totals(j *Job) string {
 		}
 	}
 	if j.CPUSeconds > 0 {
-		words = append(words, "CPU time "+Duration(j.CPUSeconds))
+		words = append(words, "CPU time "+units.Duration(j.CPUSeconds))
 	}
 	if j.PeakMemoryBytes > 0 {
 		words = append(words, "peak memory "+units.Bytes(j.PeakMemoryBytes))
@@ -227,7 +228,7 @@ func totals(j *Job) string {
 
 // input says how much was read, and how large the input is if that differs: a job may not have got to its end, may skip parts of
 // files, read them twice, or decompress them.
-func input(j *Job, read int64) string {
+func input(j *report.Job, read int64) string {
 	size, files := units.Bytes(j.InputBytes), "files"
 	if j.InputFiles > 0 {
 		files = units.Plural(exact(int64(j.InputFiles)), "file")
@@ -242,7 +243,7 @@ func input(j *Job, read int64) string {
 }
 
 // quarantined returns the line about records that failed.
-func quarantined(j *Job) string {
+func quarantined(j *report.Job) string {
 	var lost []string
 	add := func(n int64, noun string) {
 		if n > 0 {
@@ -287,7 +288,7 @@ func counterTable(counters map[string]int64) []*column {
 	return table
 }
 
-func outputTable(outputs []Output) []*column {
+func outputTable(outputs []report.Output) []*column {
 	table := []*column{{}, {right: true}, {right: true}, {right: true}}
 	for _, o := range outputs {
 		rows := units.Plural(units.Count(o.Rows), "row")
@@ -296,7 +297,7 @@ func outputTable(outputs []Output) []*column {
 	return table
 }
 
-func writeEarlierOutputs(w io.Writer, outputs []EarlierOutput) {
+func writeEarlierOutputs(w io.Writer, outputs []report.EarlierOutput) {
 	if len(outputs) == 0 {
 		return
 	}

@@ -1,4 +1,4 @@
-package report
+package render
 
 import (
 	"fmt"
@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/internal/plan"
+	"fletch/report"
 	_ "fletch/test/seed" // seeds rapid
 )
 
@@ -47,8 +48,8 @@ func TestLogsAreWhole(t *testing.T) {
 	}
 }
 
-func runningJob(n int) Job {
-	return Job{Name: "wordcount", State: Running, Stages: []Stage{
+func runningJob(n int) report.Job {
+	return report.Job{Name: "wordcount", State: report.Running, Stages: []report.Stage{
 		{Name: "textio.Read → Reduce", Tasks: 1000, Completed: n, Attempts: n + 1, Seconds: float64(n) / 10, Metrics: plan.Metrics{BytesIn: int64(n) << 20}},
 		{ID: 1, Name: "Reduce → csvio.Write", Tasks: 2, Running: n % 2},
 	}}
@@ -113,12 +114,12 @@ func TestFrames(t *testing.T) {
 	})
 }
 
-func drawJob(t *rapid.T) Job {
-	j := Job{Name: rapid.StringN(0, 20, -1).Draw(t, "job"), State: Running}
+func drawJob(t *rapid.T) report.Job {
+	j := report.Job{Name: rapid.StringN(0, 20, -1).Draw(t, "job"), State: report.Running}
 	number := rapid.Int64Range(0, 1<<62)
 	for i := range rapid.IntRange(0, 5).Draw(t, "stages") {
 		tasks := rapid.IntRange(0, 100000).Draw(t, "tasks")
-		s := Stage{ID: i, Tasks: tasks, Completed: rapid.IntRange(0, tasks).Draw(t, "completed"), Attempts: rapid.IntRange(0, 1).Draw(t, "attempts")}
+		s := report.Stage{ID: i, Tasks: tasks, Completed: rapid.IntRange(0, tasks).Draw(t, "completed"), Attempts: rapid.IntRange(0, 1).Draw(t, "attempts")}
 		s.Name = rapid.StringMatching(`([A-Za-z.]{1,12} → ){0,6}[A-Za-zé]{0,30}`).Draw(t, "name")
 		s.Seconds = rapid.Float64Range(0, 1e6).Draw(t, "seconds")
 		s.Metrics.RowsIn, s.Metrics.BytesIn, s.ExpectedBytes = number.Draw(t, "rows"), number.Draw(t, "bytes"), number.Draw(t, "expected")

@@ -1,4 +1,4 @@
-package report
+package render
 
 import (
 	"bytes"
@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"fletch/internal/text/units"
+	"fletch/report"
 )
 
 // redraw is the shortest time between two frames.
@@ -25,7 +28,7 @@ type bars struct {
 	display Display
 	style   style
 	meters  map[int]*meter
-	job     Job
+	job     report.Job
 	drawn   time.Time // zero if nothing is drawn yet
 	widths  []int     // of the lines on the screen
 }
@@ -34,10 +37,10 @@ func newBars(d Display) *bars {
 	return &bars{display: d, style: newStyle(d), meters: make(map[int]*meter)}
 }
 
-func (b *bars) update(now time.Time, j *Job) []byte {
+func (b *bars) update(now time.Time, j *report.Job) []byte {
 	for i := range j.Stages {
 		s := &j.Stages[i]
-		if !s.started() {
+		if !hasStarted(s) {
 			continue
 		}
 		if b.meters[s.ID] == nil {
@@ -109,7 +112,7 @@ func (b *bars) frame() []*line {
 	shown, left := b.visible(rows)
 	if len(shown)+left == 0 {
 		l := b.style.line(columns)
-		l.add(plainText, fmt.Sprintf("%s  %s  %s", b.style.text(b.job.Name), b.job.State, Duration(b.job.Seconds)))
+		l.add(plainText, fmt.Sprintf("%s  %s  %s", b.style.text(b.job.Name), b.job.State, units.Duration(b.job.Seconds)))
 		return []*line{l}
 	}
 	layout := b.style.layout(columns, b.job.Stages)
@@ -117,13 +120,13 @@ func (b *bars) frame() []*line {
 	spare := rows - len(shown) - min(left, 1)
 	for _, s := range shown {
 		l := b.style.line(columns)
-		if loop := b.job.loopOf(s); loop != nil && !s.makesCalls() {
-			l.add(plainText, b.style.text(loop.describe(&b.job)))
+		if loop := loopOf(&b.job, s); loop != nil && !makesCalls(s) {
+			l.add(plainText, b.style.text(describeLoop(&b.job, loop)))
 		} else {
 			layout.stage(l, s, b.meters[s.ID].speed(s))
 		}
 		frame = append(frame, l)
-		if s.makesCalls() && !s.ended() && spare > 0 {
+		if makesCalls(s) && !hasEnded(s) && spare > 0 {
 			spare--
 			frame = append(frame, b.calls(s, columns))
 		}
@@ -137,7 +140,7 @@ func (b *bars) frame() []*line {
 }
 
 // calls returns the second line of a stage that makes calls, with the counts that fit.
-func (b *bars) calls(s *Stage, columns int) *line {
+func (b *bars) calls(s *report.Stage, columns int) *line {
 	text := gap + callProgress(s, b.meters[s.ID].requestRate(s)) + ": " + callCounts(s)
 	for len(text) > columns && strings.Contains(text, ", ") {
 		text = text[:strings.LastIndex(text, ", ")]
@@ -149,11 +152,11 @@ func (b *bars) calls(s *Stage, columns int) *line {
 
 // visible returns the stages that have started, in order. If they don't fit into the rows, it leaves some out, those
 // that have ended first, and returns how many.
-func (b *bars) visible(rows int) (shown []*Stage, left int) {
-	loops := map[*Loop]bool{} // that one of their stages stands for
+func (b *bars) visible(rows int) (shown []*report.Stage, left int) {
+	loops := map[*report.Loop]bool{} // that one of their stages stands for
 	for i := range b.job.Stages {
 		s := &b.job.Stages[i]
-		if loop := b.job.loopOf(s); s.started() && (loop == nil || !loops[loop] || s.makesCalls()) {
+		if loop := loopOf(&b.job, s); hasStarted(s) && (loop == nil || !loops[loop] || makesCalls(s)) {
 			shown, loops[loop] = append(shown, s), true
 		}
 	}
@@ -163,7 +166,7 @@ func (b *bars) visible(rows int) (shown []*Stage, left int) {
 	left = len(shown) - (rows - 1) // one row says how many are left out
 	drop, kept := left, shown[:0]
 	for _, s := range shown {
-		if s.ended() && drop > 0 {
+		if hasEnded(s) && drop > 0 {
 			drop--
 			continue
 		}

@@ -1,4 +1,5 @@
-package report
+// Package jobid makes the IDs of jobs.
+package jobid
 
 import (
 	"crypto/rand"
@@ -6,9 +7,9 @@ import (
 	"strings"
 )
 
-// NewID returns a new, unique ID for a job with this name. It consists of lower-case letters, digits and hyphens,
+// New returns a new, unique ID for a job with this name. It consists of lower-case letters, digits and hyphens,
 // because it is part of file names.
-func NewID(name string) string {
+func New(name string) string {
 	safe := strings.Map(func(r rune) rune {
 		if r >= '0' && r <= '9' || r >= 'a' && r <= 'z' {
 			return r

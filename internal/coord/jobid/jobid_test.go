@@ -1,11 +1,11 @@
-package report
+package jobid
 
 import (
 	"regexp"
 	"testing"
 )
 
-func TestNewID(t *testing.T) {
+func TestNew(t *testing.T) {
 	for name, want := range map[string]string{
 		"wordcount":  `^wordcount-[0-9a-f]{10}$`,
 		"WordCount":  `^wordcount-[0-9a-f]{10}$`,
@@ -13,7 +13,7 @@ func TestNewID(t *testing.T) {
 		"":           `^[0-9a-f]{10}$`,
 		"日本":         `^[0-9a-f]{10}$`,
 	} {
-		if id := NewID(name); !regexp.MustCompile(want).MatchString(id) || id == NewID(name) {
+		if id := New(name); !regexp.MustCompile(want).MatchString(id) || id == New(name) {
 			t.Errorf("%q: %s", name, id)
 		}
 	}

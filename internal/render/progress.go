@@ -1,4 +1,4 @@
-package report
+package render
 
 import (
 	"bytes"
@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"fletch/internal/text/terminal"
+	"fletch/report"
 )
 
 // Progress shows the progress of one job. It is safe for concurrent use, so log lines may come from any goroutine.
@@ -17,9 +18,9 @@ type Progress struct {
 		sync.Mutex
 		w       io.Writer
 		view    view
-		line    []byte // an unfinished log line, not shown yet
-		shown   *Event // the latest event that was shown, or that existed at the first update; nil before
-		printed string // the text of the latest event that was shown
+		line    []byte        // an unfinished log line, not shown yet
+		shown   *report.Event // the latest event that was shown, or that existed at the first update; nil before
+		printed string        // the text of the latest event that was shown
 		waits   waits
 		closed  bool
 	}
@@ -37,7 +38,7 @@ const waitsFor = 3 * time.Second
 
 // view is one of the two ways to show progress. Its methods return what to write, all at once.
 type view interface {
-	update(now time.Time, j *Job) []byte
+	update(now time.Time, j *report.Job) []byte
 	// log inserts complete lines between the earlier and the later output.
 	log(lines []byte) []byte
 	done() []byte
@@ -57,7 +58,7 @@ func NewProgress(w io.Writer, d Display) *Progress {
 }
 
 // Update shows the current state of the job. Call it several times a second, and once more when the job has ended.
-func (p *Progress) Update(now time.Time, j Job) {
+func (p *Progress) Update(now time.Time, j report.Job) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.mu.closed {
@@ -68,10 +69,10 @@ func (p *Progress) Update(now time.Time, j Job) {
 }
 
 // showEventsLocked shows events that are new since the previous update as log lines.
-func (p *Progress) showEventsLocked(events []Event) {
+func (p *Progress) showEventsLocked(events []report.Event) {
 	shown := p.mu.shown
 	if len(events) == 0 {
-		p.mu.shown = cmp.Or(shown, &Event{})
+		p.mu.shown = cmp.Or(shown, &report.Event{})
 		return
 	}
 	last := events[len(events)-1]

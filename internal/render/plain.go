@@ -1,4 +1,4 @@
-package report
+package render
 
 import (
 	"bytes"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"fletch/internal/text/units"
+	"fletch/report"
 )
 
 // quiet is the shortest time between two lines about a stage that neither starts nor ends.
@@ -31,13 +32,13 @@ func newPlain(d Display) *plain {
 	return &plain{style: newStyle(d), stages: make(map[int]*stageState), loops: make(map[string]*stageState)}
 }
 
-func (p *plain) update(now time.Time, j *Job) []byte {
+func (p *plain) update(now time.Time, j *report.Job) []byte {
 	var b bytes.Buffer
 	for i := range j.Stages {
 		switch s := &j.Stages[i]; {
-		case !s.started():
-		case j.loopOf(s) != nil:
-			p.loop(&b, now, j, j.loopOf(s))
+		case !hasStarted(s):
+		case loopOf(j, s) != nil:
+			p.loop(&b, now, j, loopOf(j, s))
 		default:
 			p.stage(&b, now, s)
 		}
@@ -52,7 +53,7 @@ func (p *plain) log(lines []byte) []byte { return lines }
 
 func (p *plain) done() []byte { return nil }
 
-func (p *plain) stage(b *bytes.Buffer, now time.Time, s *Stage) {
+func (p *plain) stage(b *bytes.Buffer, now time.Time, s *report.Stage) {
 	known := p.stages[s.ID]
 	if known == nil {
 		known = &stageState{said: now}
@@ -60,7 +61,7 @@ func (p *plain) stage(b *bytes.Buffer, now time.Time, s *Stage) {
 		fmt.Fprintf(b, "stage %d started: %s, %s\n", s.ID, p.style.text(s.Name), units.Plural(s.Tasks, "task"))
 	}
 	known.meter.add(now, s)
-	switch ended := s.ended(); {
+	switch ended := hasEnded(s); {
 	case ended && !known.ended:
 		fmt.Fprintf(b, "stage %d done: %s\n", s.ID, p.facts(s, known))
 	case !ended && known.ended:
@@ -70,51 +71,51 @@ func (p *plain) stage(b *bytes.Buffer, now time.Time, s *Stage) {
 	default:
 		return
 	}
-	known.said, known.ended = now, s.ended()
+	known.said, known.ended = now, hasEnded(s)
 }
 
 // loop prints a loop in place of its stages.
-func (p *plain) loop(b *bytes.Buffer, now time.Time, j *Job, l *Loop) {
+func (p *plain) loop(b *bytes.Buffer, now time.Time, j *report.Job, l *report.Loop) {
 	key := fmt.Sprint(l.Name, l.Stages[0])
 	if known := p.loops[key]; known == nil || known.ended != l.Ended || !l.Ended && now.Sub(known.said) >= quiet {
 		p.loops[key] = &stageState{said: now, ended: l.Ended}
-		fmt.Fprintln(b, p.style.text(l.describe(j)))
+		fmt.Fprintln(b, p.style.text(describeLoop(j, l)))
 	}
 }
 
-func (p *plain) facts(s *Stage, known *stageState) string {
+func (p *plain) facts(s *report.Stage, known *stageState) string {
 	words := []string{units.Plural(s.Tasks, "task")}
-	if !s.ended() {
+	if !hasEnded(s) {
 		words[0] = ofTasks(s.Completed, s.Tasks) + " tasks"
 	}
-	if s.makesCalls() {
-		words = append(words, units.Plural(exact(s.Metrics.RowsIn), "request"), known.meter.speed(s), Duration(s.Seconds))
-		if !s.ended() {
+	if makesCalls(s) {
+		words = append(words, units.Plural(exact(s.Metrics.RowsIn), "request"), known.meter.speed(s), units.Duration(s.Seconds))
+		if !hasEnded(s) {
 			words = append(words, callProgress(s, known.meter.requestRate(s)))
 		}
 		return strings.Join(words, ", ") + "; calls: " + callCounts(s)
 	}
 	if s.Progress > 0 {
-		words = append(words, fmt.Sprintf("%d%%", int(100*s.done())))
+		words = append(words, fmt.Sprintf("%d%%", int(100*doneShare(s))))
 	}
 	words = append(words, units.Plural(units.Count(s.Metrics.RowsIn), "row"))
 	if read := s.Metrics.BytesIn; read > 0 {
 		bytes := units.Bytes(read)
-		if s.ExpectedBytes > read && !s.ended() && s.Progress == 0 {
+		if s.ExpectedBytes > read && !hasEnded(s) && s.Progress == 0 {
 			bytes += " of " + units.Bytes(s.ExpectedBytes)
 		}
 		words = append(words, bytes, known.meter.speed(s))
 	}
-	return strings.Join(append(words, Duration(s.Seconds)), ", ")
+	return strings.Join(append(words, units.Duration(s.Seconds)), ", ")
 }
 
 // wait prints from time to time that nothing has started.
-func (p *plain) wait(b *bytes.Buffer, now time.Time, j *Job) {
+func (p *plain) wait(b *bytes.Buffer, now time.Time, j *report.Job) {
 	if p.waiting.IsZero() {
 		p.waiting = now
 	}
 	if now.Sub(p.waiting) >= quiet {
 		p.waiting = now
-		fmt.Fprintf(b, "%s: %s, %s\n", p.style.text(j.Name), j.State, Duration(j.Seconds))
+		fmt.Fprintf(b, "%s: %s, %s\n", p.style.text(j.Name), j.State, units.Duration(j.Seconds))
 	}
 }

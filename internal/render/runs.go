@@ -1,4 +1,4 @@
-package report
+package render
 
 import (
 	"cmp"
@@ -11,10 +11,11 @@ import (
 
 	"fletch/internal/text/terminal"
 	"fletch/internal/text/units"
+	"fletch/report"
 )
 
 // RunTable writes a line for each run, with its rows in each output, and then what is pending or not yet read.
-func RunTable(w io.Writer, all Runs) {
+func RunTable(w io.Writer, all report.Runs) {
 	if len(all.Runs) == 0 {
 		fmt.Fprintf(w, "no runs of job %s were found\n", terminal.Line(all.Job))
 	} else {
@@ -32,12 +33,12 @@ func RunTable(w io.Writer, all Runs) {
 	}
 }
 
-func runColumns(all *Runs) []*column {
+func runColumns(all *report.Runs) []*column {
 	table := []*column{{title: "RUN"}, {title: "JOB"}, {title: "SUBMITTED"}, {title: "STATE"}}
 	for _, title := range append(shortNames(all.Outputs), "QUARANTINED") {
 		table = append(table, &column{title: terminal.Line(title), right: true})
 	}
-	hasOthers := slices.ContainsFunc(all.Runs, func(r Run) bool { return r.Job != all.Job })
+	hasOthers := slices.ContainsFunc(all.Runs, func(r report.Run) bool { return r.Job != all.Job })
 	for i := range all.Runs {
 		r := &all.Runs[i]
 		job, quarantined := "", ""
@@ -49,7 +50,7 @@ func runColumns(all *Runs) []*column {
 		}
 		rows := make([]string, len(all.Outputs))
 		for k := range min(len(rows), len(r.Outputs)) {
-			rows[k] = r.Outputs[k].cell()
+			rows[k] = outputCell(&r.Outputs[k])
 		}
 		head := []string{r.RunID, job, localTime(r.Submitted), string(r.State)}
 		addRow(table, slices.Concat(head, rows, []string{quarantined})...)
@@ -72,13 +73,13 @@ func shortNames(paths []string) []string {
 	return names
 }
 
-func (o *RunOutput) cell() string {
+func outputCell(o *report.RunOutput) string {
 	switch {
-	case o.State == OutputUnused:
+	case o.State == report.OutputUnused:
 		return "-"
 	case o.Rows == nil:
 		return string(o.State)
-	case o.State == OutputPublished:
+	case o.State == report.OutputPublished:
 		return exact(*o.Rows)
 	}
 	return exact(*o.Rows) + " " + string(o.State)
@@ -94,7 +95,7 @@ func localTime(t time.Time) string {
 // shownUnread is how many of the unread files are named.
 const shownUnread = 10
 
-func writeUnread(w io.Writer, u *Unread) {
+func writeUnread(w io.Writer, u *report.Unread) {
 	switch {
 	case u.Error != "":
 		fmt.Fprintf(w, "\nthe next run would stop: %s\n", terminal.Line(unwrapped(u.Error)))
@@ -110,7 +111,7 @@ func writeUnread(w io.Writer, u *Unread) {
 }
 
 // RunDetails writes each run with its inputs and its files.
-func RunDetails(w io.Writer, all Runs) {
+func RunDetails(w io.Writer, all report.Runs) {
 	for i := range all.Runs {
 		if i > 0 {
 			fmt.Fprintln(w)
@@ -119,7 +120,7 @@ func RunDetails(w io.Writer, all Runs) {
 	}
 }
 
-func writeRun(w io.Writer, r *Run) {
+func writeRun(w io.Writer, r *report.Run) {
 	fmt.Fprintf(w, "run %s of job %s: %s\n", terminal.Line(r.RunID), terminal.Line(r.Job), r.State)
 	if !r.Submitted.IsZero() {
 		fmt.Fprintf(w, "submitted %s\n", localTime(r.Submitted))
@@ -152,7 +153,7 @@ func writeRun(w io.Writer, r *Run) {
 	writeTable(w, "  ", table)
 }
 
-func writeInputs(w io.Writer, files []RunInput, ranges []RunRange) {
+func writeInputs(w io.Writer, files []report.RunInput, ranges []report.RunRange) {
 	for _, r := range ranges {
 		text := fmt.Sprintf("%s from %.100s to %.100s", r.Source, cmp.Or(r.From, "its beginning"), r.To)
 		fmt.Fprintf(w, "  %s\n", terminal.Line(text))

@@ -1,4 +1,4 @@
-package report
+package render
 
 import (
 	"encoding/json"
@@ -9,6 +9,8 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 	"go.uber.org/goleak"
+
+	"fletch/report"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -46,7 +48,7 @@ func TestScripts(t *testing.T) {
 // session is one script's job and its display.
 type session struct {
 	start    time.Time
-	job      Job
+	job      report.Job
 	plain    strings.Builder
 	screen   *screen
 	progress *Progress
@@ -116,7 +118,7 @@ func (s *session) answer() string {
 }
 
 // change applies what has changed to a job.
-func change(j *Job, input string) error {
+func change(j *report.Job, input string) error {
 	for l := range strings.SplitSeq(input, "\n") {
 		var to any = j
 		what, text, _ := strings.Cut(l, " ")
@@ -126,7 +128,7 @@ func change(j *Job, input string) error {
 				return fmt.Errorf("%s: %w", l, err)
 			}
 			for len(j.Stages) <= id {
-				j.Stages = append(j.Stages, Stage{ID: len(j.Stages)})
+				j.Stages = append(j.Stages, report.Stage{ID: len(j.Stages)})
 			}
 			_, text, _ = strings.Cut(text, " ")
 			to = &j.Stages[id]

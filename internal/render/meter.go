@@ -1,9 +1,10 @@
-package report
+package render
 
 import (
 	"time"
 
 	"fletch/internal/text/units"
+	"fletch/report"
 )
 
 // A rate covers the last rateSpan, or less at the start, but at least minRateSpan. Samples are at least rateInterval apart. A single call may
@@ -27,10 +28,10 @@ type sample struct {
 }
 
 // add records how far the stage is. If that is less than before, work was lost, and the measurement starts again.
-func (m *meter) add(now time.Time, s *Stage) {
+func (m *meter) add(now time.Time, s *report.Stage) {
 	count, span := s.Metrics.BytesIn, rateSpan
-	if s.makesCalls() {
-		if count, span = s.called(), callRateSpan; count == 0 {
+	if makesCalls(s) {
+		if count, span = called(s), callRateSpan; count == 0 {
 			return // saved results are being read
 		}
 	}
@@ -49,12 +50,12 @@ func (m *meter) add(now time.Time, s *Stage) {
 
 // speed returns the rate of the last seconds. If the stage has ended, or there are too few samples, it returns the rate
 // of the whole stage.
-func (m *meter) speed(s *Stage) string {
-	if s.makesCalls() {
+func (m *meter) speed(s *report.Stage) string {
+	if makesCalls(s) {
 		return callRate(m.requestRate(s))
 	}
 	n := len(m.samples)
-	if s.ended() || n == 0 || m.samples[n-1].at.Sub(m.samples[0].at) < minRateSpan {
+	if hasEnded(s) || n == 0 || m.samples[n-1].at.Sub(m.samples[0].at) < minRateSpan {
 		return speed(s.Metrics.BytesIn, s.Seconds)
 	}
 	first, last := m.samples[0], m.samples[n-1]
@@ -68,10 +69,10 @@ func (m *meter) speed(s *Stage) string {
 }
 
 // requestRate is speed for a stage that makes calls, in requests a second.
-func (m *meter) requestRate(s *Stage) float64 {
+func (m *meter) requestRate(s *report.Stage) float64 {
 	n := len(m.samples)
-	if s.ended() || n == 0 || m.samples[n-1].at.Sub(m.samples[0].at) < minRateSpan {
-		return s.meanCallRate()
+	if hasEnded(s) || n == 0 || m.samples[n-1].at.Sub(m.samples[0].at) < minRateSpan {
+		return meanCallRate(s)
 	}
 	first, last := m.samples[0], m.samples[n-1]
 	return float64(last.count-first.count) / last.at.Sub(first.at).Seconds()
