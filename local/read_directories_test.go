@@ -191,7 +191,7 @@ func TestFilesBeforeDirectories(t *testing.T) {
 	}
 }
 
-// TestFileBeforeDirectory reads a CSV file whose directory names a column that the file has, too. Jobs of earlier versions rely on the file's.
+// TestFileBeforeDirectory reads a CSV file whose directory names a column that the file has, too. The file's counts.
 func TestFileBeforeDirectory(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "Year=unknown", "country=DE")
 	if err := os.MkdirAll(dir, 0o700); err != nil {

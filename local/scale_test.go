@@ -285,8 +285,8 @@ func TestHotKeyOfAJoin(t *testing.T) {
 	}
 }
 
-// TestSampleOfVersion18 has the checksum of what commit 39442aeb returns.
-func TestSampleOfVersion18(t *testing.T) {
+// TestSampleStaysTheSame pins the checksum of a sample, because a seed must choose the same records in every build.
+func TestSampleStaysTheSame(t *testing.T) {
 	in := linesFile(t, 200_000, func(i int) string { return fmt.Sprintf("%099d", i) })
 	got, _ := runLines(t, local.Config{Parallelism: 64}, func(job *engine.Job) engine.Dataset[string] {
 		order, lines := engine.Desc(func(s string) string { return s }), textio.Read(job, in)

@@ -71,9 +71,6 @@ func withError(out report.Job, err error) (report.Job, error) {
 
 // withWarnings puts the warnings that were already shown into a report.
 func withWarnings(out report.Job, config Config) report.Job {
-	if config.JSON { // scripts for version 1.9 look for them there
-		out.Notes = slices.Concat([]string(*config.warned), out.Notes)
-	}
 	warnings := slices.Clone(*config.warned)
 	warnings.Add(out.Warnings...)
 	out.Warnings = warnings

@@ -49,7 +49,7 @@ func TestWarningsOfTheListing(t *testing.T) {
 		job := engine.NewJob("warns")
 		textio.Write(textio.Read(job, dir), dir+"/out")
 		done, err := local.Run(t.Context(), job, local.Config{JSON: true})
-		if (err != nil) != fails || len(done.Warnings) != 1 || !slices.Equal(done.Notes, done.Warnings) {
+		if (err != nil) != fails || len(done.Warnings) != 1 || len(done.Notes) != 0 {
 			t.Errorf("warnings %q, notes %q, %v", done.Warnings, done.Notes, err)
 		}
 	}

@@ -72,7 +72,7 @@ func TestBestByAFieldThatIsNotEncoded(t *testing.T) {
 	}
 }
 
-// TestBestKeepsItsState pins the state of version 1.9. The fingerprints of checkpoints and outputs have its type if a
+// TestBestKeepsItsState pins the type of the state. The fingerprints of checkpoints and outputs have its type if a
 // summary also counts distinct values, and its size decides which records the pieces of a checkpoint get.
 func TestBestKeepsItsState(t *testing.T) {
 	type version struct{ ID, Number int64 }

@@ -120,7 +120,7 @@ func TestLimitsOfFloat32(t *testing.T) {
 	expect(t, []float32{float32(math.Copysign(0, -1))}, sum, "[-0]")
 }
 
-// TestIdentitiesOfFloat32 compares what checkpoints record of the operators with what version 1.10 has stored.
+// TestIdentitiesOfFloat32 compares what checkpoints record of the operators with what stored checkpoints have.
 func TestIdentitiesOfFloat32(t *testing.T) {
 	for name, want := range map[string]string{
 		"a key":            "bb16c568d23484d1",

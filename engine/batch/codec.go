@@ -101,16 +101,7 @@ func RowCodecOf(t reflect.Type) (*RowCodec, error) {
 	return c, nil
 }
 
-// CodecIn returns the codec of T in the files of one of Fletch's formats.
-func CodecIn[T any](form convert.Form) (*Codec[T], error) {
-	c, err := RowCodecIn(reflect.TypeFor[T](), form)
-	if err != nil {
-		return nil, err
-	}
-	return &Codec[T]{c}, nil
-}
-
-// RowCodecIn is CodecIn without the type of the records.
+// RowCodecIn returns the codec of a type in the files of one of Fletch's formats.
 func RowCodecIn(t reflect.Type, form convert.Form) (*RowCodec, error) {
 	if _, err := RowCodecOf(t); err != nil { // forms rely on this
 		return nil, err

@@ -16,6 +16,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"pgregory.net/rapid"
@@ -155,7 +156,8 @@ func TestIndirectRoundTrip(t *testing.T) {
 			t.Fatalf("%+v has another key after decoding", rows[0])
 		}
 		copied := clone.With(deep, rows[0])
-		if !reflect.DeepEqual(copied, rows[0]) || batch.Apart(&copied, &rows[0], 0) {
+		apart := batch.RowsApart(reflect.TypeOf(copied), unsafe.Pointer(&copied), unsafe.Pointer(&rows[0]), 0)
+		if !reflect.DeepEqual(copied, rows[0]) || apart {
 			t.Fatalf("the copy %+v differs from %+v", copied, rows[0])
 		}
 		scribble(reflect.ValueOf(&copied).Elem())

@@ -23,8 +23,10 @@ const (
 	maxUnordered = 256
 )
 
-// Magnitude returns the greatest absolute value of the floats in a record, including those in text.
-func Magnitude[T any](rec *T) float64 { return magnitude(reflect.ValueOf(rec).Elem()) }
+// RowMagnitude returns the greatest absolute value of the floats in a record, including those in text.
+func RowMagnitude(t reflect.Type, rec unsafe.Pointer) float64 {
+	return magnitude(reflect.NewAt(t, rec).Elem())
+}
 
 func magnitude(v reflect.Value) (most float64) {
 	if isOpaque(v) {
@@ -73,11 +75,13 @@ func isOpaque(v reflect.Value) bool {
 	return !isScalar(v.Elem().Kind()) // it may have any fields, or contain itself
 }
 
-// Apart reports whether two records differ by more than floating-point rounding can explain, given the greatest magnitude of the floats
+// RowsApart reports whether two records differ by more than floating-point rounding can explain, given the greatest magnitude of the floats
 // from which they were computed. If some floats differ by rounding, other differences are ignored, because they may result from it. The
 // order of slice elements is ignored.
-func Apart[T any](a, b *T, magnitude float64) bool {
-	return RowsApart(reflect.TypeFor[T](), unsafe.Pointer(a), unsafe.Pointer(b), magnitude)
+func RowsApart(t reflect.Type, a, b unsafe.Pointer, magnitude float64) bool {
+	d := difference{magnitude: magnitude}
+	d.compare(reflect.NewAt(t, a).Elem(), reflect.NewAt(t, b).Elem())
+	return d.apart()
 }
 
 // difference says how two values differ.
@@ -230,17 +234,8 @@ func (d *difference) slices(a, b reflect.Value) {
 	}
 }
 
-// Leaver returns a function that zeroes the fields of a record that have no column, as a shuffle does. It returns nil for a type without
+// RowLeaver returns a function that zeroes the fields of a record that have no column, as a shuffle does. It returns nil for a type without
 // such fields. Fields within slices and arrays keep their values.
-func Leaver[T any]() func(rec *T) {
-	leave := RowLeaver(reflect.TypeFor[T]())
-	if leave == nil {
-		return nil
-	}
-	return func(rec *T) { leave(unsafe.Pointer(rec)) }
-}
-
-// RowLeaver is like Leaver, for records that are given by their addresses.
 func RowLeaver(t reflect.Type) func(rec unsafe.Pointer) {
 	keeps := func(f reflect.StructField) bool { return !skipped(f) || f.Name == "_" }
 	dropped := slices.DeleteFunc(layout.Leaves(t, isStoredByFields), keeps)

@@ -2,9 +2,11 @@ package batch
 
 import (
 	"math"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
+	"unsafe"
 )
 
 // mixed has a value of each kind that is compared in a different way.
@@ -53,10 +55,12 @@ func TestApart(t *testing.T) {
 		other := first
 		other.List = slices.Clone(first.List)
 		c.change(&other)
-		if got := Apart(&first, &other, Magnitude(&first)); got != c.apart {
+		typ := reflect.TypeFor[mixed]()
+		a, b := unsafe.Pointer(&first), unsafe.Pointer(&other)
+		if got := RowsApart(typ, a, b, RowMagnitude(typ, a)); got != c.apart {
 			t.Errorf("%s: apart is %t", c.name, got)
 		}
-		if got := Apart(&first, &other, 1e15); got && c.name == "float" {
+		if got := RowsApart(typ, a, b, 1e15); got && c.name == "float" {
 			t.Errorf("%s: rounding of greater floats does not count", c.name)
 		}
 	}
@@ -69,11 +73,11 @@ func TestLeaver(t *testing.T) {
 		cache map[string]int `fletch:"-"`
 	}
 	rec := outer{1, mixed{Text: "a", hidden: 1}, map[string]int{}}
-	Leaver[outer]()(&rec)
+	RowLeaver(reflect.TypeFor[outer]())(unsafe.Pointer(&rec))
 	if rec.N != 1 || rec.Inner.Text != "a" || rec.Inner.hidden != 0 || rec.cache != nil {
 		t.Errorf("%+v is left", rec)
 	}
-	if Leaver[KV[string, []mixed]]() != nil {
+	if RowLeaver(reflect.TypeFor[KV[string, []mixed]]()) != nil {
 		t.Error("a type that crosses a shuffle whole has something to leave")
 	}
 }

@@ -3,30 +3,9 @@ package batch
 import (
 	"reflect"
 	"slices"
-	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
 )
-
-// These functions are the generic ones of similar names for a type that is known only at run time. They take records by their addresses.
-
-// RowPointed is like Pointed.
-func RowPointed(t reflect.Type) func(rec unsafe.Pointer) int64 { return compilePointed(t, false) }
-
-// RowListed is like Listed.
-func RowListed(t reflect.Type) func(rec unsafe.Pointer) int64 { return compilePointed(t, true) }
-
-// RowMagnitude is like Magnitude.
-func RowMagnitude(t reflect.Type, rec unsafe.Pointer) float64 {
-	return magnitude(reflect.NewAt(t, rec).Elem())
-}
-
-// RowsApart is like Apart.
-func RowsApart(t reflect.Type, a, b unsafe.Pointer, magnitude float64) bool {
-	d := difference{magnitude: magnitude}
-	d.compare(reflect.NewAt(t, a).Elem(), reflect.NewAt(t, b).Elem())
-	return d.apart()
-}
 
 // Type returns the type of the records.
 func (c *RowCodec) Type() reflect.Type { return c.typ }

@@ -11,20 +11,18 @@ import (
 // Pointed returns a function that counts the bytes that a record's strings, slices, pointers and maps point to, or nil for a type without any. Bytes that
 // two of them share count twice.
 func Pointed[T any]() func(rec *T) int64 {
-	return ofRecord[T](compilePointed(reflect.TypeFor[T](), false))
-}
-
-// Listed is like Pointed, but counts only what decoding allocates: all but strings, which are views of the batch.
-func Listed[T any]() func(rec *T) int64 {
-	return ofRecord[T](compilePointed(reflect.TypeFor[T](), true))
-}
-
-func ofRecord[T any](f pointed) func(rec *T) int64 {
+	f := RowPointed(reflect.TypeFor[T]())
 	if f == nil {
 		return nil
 	}
 	return func(rec *T) int64 { return f(unsafe.Pointer(rec)) }
 }
+
+// RowPointed is like Pointed, for records that are given by their addresses.
+func RowPointed(t reflect.Type) func(rec unsafe.Pointer) int64 { return compilePointed(t, false) }
+
+// RowListed is like RowPointed, but counts only what decoding allocates: all but strings, which are views of the batch.
+func RowListed(t reflect.Type) func(rec unsafe.Pointer) int64 { return compilePointed(t, true) }
 
 // pointed counts the bytes that the value at p points to.
 type pointed func(p unsafe.Pointer) int64

@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"testing"
 	"time"
+	"unsafe"
 
 	"fletch/engine/batch"
 )
@@ -38,10 +39,10 @@ func TestPointed(t *testing.T) {
 	if got, want := size(&rec), int64(5+10+3+(2*16+5)+2+(2*40+7)); got != want {
 		t.Errorf("%d bytes, want %d", got, want)
 	}
-	if got, want := batch.Listed[record]()(&rec), int64(10+2*16+2*40); got != want {
+	if got, want := batch.RowListed(reflect.TypeFor[record]())(unsafe.Pointer(&rec)), int64(10+2*16+2*40); got != want {
 		t.Errorf("%d bytes beside the batch, want %d", got, want)
 	}
-	if batch.Listed[inner]() == nil || batch.Listed[struct{ Text string }]() != nil {
+	if batch.RowListed(reflect.TypeFor[inner]()) == nil || batch.RowListed(reflect.TypeFor[struct{ Text string }]()) != nil {
 		t.Error("a list has no function, or views have one")
 	}
 	if got := size(new(record)); got != 0 {

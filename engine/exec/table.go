@@ -30,7 +30,7 @@ type TableListing struct {
 	Layout   string           // see plan.Found
 	Warnings []string
 	// Mark tells apart snapshots with one name, as when a table is restored from a backup and its version numbers repeat.
-	// It is stored beside a position, because version 1.9 must be able to parse that. It may be empty.
+	// It is stored beside a position, whose text has a fixed form. It may be empty.
 	Mark string
 	// Revisions names the redos after From that have replaced earlier rows. Their files are not listed. Applied names
 	// those whose files are listed in place of the replaced ones. A redo has the same name in all listings.

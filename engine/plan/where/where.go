@@ -324,32 +324,3 @@ func (c *Condition) holds(compared int) bool {
 		return compared >= 0
 	}
 }
-
-// Range holds the statistics of a column over many rows. Fletch itself no longer uses it, but it has been released.
-type Range struct {
-	Min, Max Value // Null: unknown
-	Nulls    bool  // there may be rows without a value
-	AllNull  bool  // there are no other rows
-}
-
-// MayMatch reports whether one of the rows may match. NaN is not in the range of floats, and matches NotEqual alone.
-func (c *Condition) MayMatch(r Range) bool {
-	if r.AllNull {
-		return c.Match(Value{})
-	}
-	if r.Nulls && c.Match(Value{}) || r.Min.Kind == Null || r.Max.Kind == Null {
-		return true
-	}
-	within := func(v Value) bool { return v.Kind != Null && r.Min.Compare(v) <= 0 && r.Max.Compare(v) >= 0 }
-	switch c.Is {
-	case Equal:
-		return slices.ContainsFunc(c.Values, within)
-	case NotEqual:
-		only := r.Min.Kind != Float && r.Min.Compare(r.Max) == 0
-		return !only || c.Match(r.Min)
-	case Less, LessEqual:
-		return c.holds(r.Min.Compare(c.Values[0]))
-	default:
-		return c.holds(r.Max.Compare(c.Values[0]))
-	}
-}

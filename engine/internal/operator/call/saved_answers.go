@@ -85,7 +85,7 @@ func (s *savedAnswers) find(key string) unsafe.Pointer {
 	}
 	rec := s.recordFor(suffix)
 	if rec == nil {
-		rec = s.recordFor("") // version 1.10 and earlier ones saved every request in UTC
+		rec = s.recordWithoutZones()
 	}
 	if rec == nil {
 		return nil

@@ -1,7 +1,6 @@
 package sequence
 
 import (
-	"errors"
 	"slices"
 	"unsafe"
 
@@ -9,7 +8,6 @@ import (
 
 	"fletch/engine/batch/gather"
 	"fletch/engine/exec"
-	"fletch/fault"
 )
 
 // Count is what some tasks have written to one partition.
@@ -29,14 +27,8 @@ type Counter struct {
 // countPorts are the ports of a run's counters, by node.
 type countPorts struct{ of map[int]exec.Port }
 
-var errOldPlanner = fault.WithClass(fault.Permanent, errors.New("it needs masters of version 1.9 or later: upgrade them"))
-
 // Open is the writing side of the counts. It takes no records, because only the counted exchange knows their partitions.
 func (c *Counter) Open(t *exec.Task, port exec.Port, _ int) exec.Stream {
-	if !slices.Contains(t.Stage().Outputs, c.Exchange) {
-		t.EnterMany(c.Node)
-		t.AbortOn(t.WithOperator(errOldPlanner))
-	}
 	ports := exec.StateOf[countPorts](t.RunState())
 	if ports.of == nil {
 		ports.of = map[int]exec.Port{}
