@@ -109,7 +109,8 @@ TALLY = -json | $(GO) run -C $(CURDIR) ./test/internal/tally
 
 # The packages of make test. The cluster test is last, so that its build of fletch reuses what the others have compiled.
 CORE = ./shuffle/... ./master/state ./master/schedule ./internal/plan/planner \
-	./engine/batch/... ./engine/budget ./engine/coro ./engine/exec/... ./engine/internal/operator/... ./engine ./engine/agg \
+	$(addprefix ./internal/data/,batch decimal frame gather budget mergesort) \
+	./engine/coro ./engine/exec ./engine/internal/hashtable ./engine/internal/operator/... ./engine ./engine/agg \
 	./format/textio ./format/csvio ./format/parquetio ./format/internal/lines ./format/internal/parquet \
 	./master/lead ./test/sim ./internal/sys/vfs/... ./test/runsim/... ./test/smoke
 
@@ -197,7 +198,7 @@ race-core: ## Run the tests of the concurrent core with the race detector; insta
 	$(TOGETHER) race-cluster race-services
 
 race-cluster:
-	$(RACE) -p=$$(nproc) -tags=integration -skip=$(BULK) ./worker ./master ./master/replica ./worker/attempt ./shuffle/... ./engine/coro ./engine/budget ./client \
+	$(RACE) -p=$$(nproc) -tags=integration -skip=$(BULK) ./worker ./master ./master/replica ./worker/attempt ./shuffle/... ./engine/coro ./internal/data/budget ./client \
 		./serve ./internal/coord/queue ./format/arrowio/internal/pool
 
 # The names of the tests in some files, as a pattern for -run.

@@ -14,8 +14,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"pgregory.net/rapid"
 
-	"fletch/engine/plan/where"
 	"fletch/internal/plan"
+	"fletch/internal/plan/where"
 	"fletch/report"
 	_ "fletch/test/seed" // seeds rapid
 )

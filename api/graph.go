@@ -3,8 +3,8 @@ package api
 import (
 	"math"
 
-	"fletch/engine/plan/where"
 	"fletch/internal/plan"
+	"fletch/internal/plan/where"
 )
 
 // ZoneRules begins a graph's Zone that has no name. The content of its TZif file follows, in base64.

@@ -12,10 +12,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/fault"
+	"fletch/internal/data/batch"
 )
 
 // A batch ends after batchRows records or batchBytes. Records are encoded and decoded up to vectorRows at a time.

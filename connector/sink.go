@@ -14,8 +14,8 @@ import (
 	"unsafe"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/internal/data/batch"
 	"fletch/internal/plan"
 )
 

@@ -9,8 +9,8 @@ import (
 	"unicode/utf8"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/internal/data/batch"
 	"fletch/internal/plan"
 )
 

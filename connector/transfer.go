@@ -11,10 +11,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/batch"
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/fault"
+	"fletch/internal/data/batch"
 )
 
 // transfer is the task's end of a call of Sink.Write, which runs on its own goroutine from the first batch on, and is one batch behind the task.

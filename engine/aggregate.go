@@ -7,12 +7,12 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/fold"
-	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/aggregate"
 	"fletch/engine/internal/operator/check"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/layout"
 	"fletch/internal/plan"
 )
 

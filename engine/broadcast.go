@@ -6,7 +6,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/engine/internal/clone"
+	"fletch/internal/data/clone"
 	"fletch/internal/data/convert"
 	"fletch/internal/plan"
 )

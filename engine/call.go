@@ -9,10 +9,10 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/engine/internal/clone"
 	"fletch/engine/internal/operator/call"
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/sorting"
+	"fletch/internal/data/clone"
 	"fletch/internal/plan"
 )
 

@@ -3,7 +3,7 @@ package engine
 import (
 	"time"
 
-	"fletch/engine/batch"
+	"fletch/internal/data/batch"
 )
 
 // Date is a day of the calendar, without a time of day or a zone. It takes four bytes. Text formats write it as 2026-05-01, and Parquet and

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/fold"
-	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/aggregate"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/layout"
 )
 
 // groupingSets returns the results of all grouping sets of a summary. If the aggregates allow it, each set merges the accumulators of the

@@ -6,11 +6,11 @@ import (
 	"strings"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/operator/join"
 	"fletch/engine/internal/operator/keyed"
+	"fletch/internal/data/batch"
 	"fletch/internal/plan"
 )
 

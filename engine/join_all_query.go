@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/operator/multijoin"
+	"fletch/internal/data/batch"
 	"fletch/internal/plan"
 )
 

@@ -7,11 +7,11 @@ import (
 	"sync"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/group"
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/keyed"
+	"fletch/internal/data/batch"
 	"fletch/internal/plan"
 )
 

@@ -8,8 +8,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
-	"fletch/engine/internal/clone"
 	"fletch/engine/internal/getter"
+	"fletch/internal/data/clone"
 	"fletch/internal/plan"
 )
 

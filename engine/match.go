@@ -8,9 +8,9 @@ import (
 	"slices"
 	"unsafe"
 
-	"fletch/engine/internal/clone"
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/operator/join"
+	"fletch/internal/data/clone"
 )
 
 // Match is the condition of a join: at least one Equal, and any number of If, combined by And.

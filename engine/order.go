@@ -7,12 +7,12 @@ import (
 	"sync"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/getter"
 	"fletch/engine/internal/operator/aggregate"
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/sorting"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/convert"
 	"fletch/internal/plan"
 )

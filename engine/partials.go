@@ -5,13 +5,13 @@ import (
 	"slices"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/fold"
-	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/aggregate"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/quantile"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/layout"
 )
 
 // partials computes a summary of which some states need all values at once. An accumulator with all values would have to fit into memory.

@@ -9,10 +9,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/sorting"
 	"fletch/fault"
+	"fletch/internal/data/batch"
 	"fletch/internal/plan"
 )
 

@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
-	"fletch/engine/budget"
 	"fletch/engine/exec"
 	"fletch/engine/internal/callsite"
+	"fletch/internal/data/budget"
 )
 
 // Resource is a value that all functions of a job share within a process: a client, a pool of connections, a model. They use it

@@ -10,9 +10,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/callsite"
+	"fletch/internal/data/batch"
 	"fletch/internal/plan"
 )
 

@@ -9,10 +9,10 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/internal/layout"
 	"fletch/fault"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/layout"
 	"fletch/internal/plan"
 )
 

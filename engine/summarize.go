@@ -8,12 +8,12 @@ import (
 	"unsafe"
 
 	"fletch/engine/agg"
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/fold"
 	"fletch/engine/internal/operator/aggregate"
 	"fletch/engine/internal/operator/keyed"
+	"fletch/internal/data/batch"
 )
 
 // Summarize computes several aggregates in one pass, as SQL's GROUP BY does. It returns a record for each key, or exactly one record if there

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/format/arrowio"
 	"fletch/format/parquetio"
+	"fletch/internal/data/batch"
 	"fletch/internal/probe"
 	"fletch/storage/storagetest"
 )

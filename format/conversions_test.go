@@ -15,9 +15,9 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/format/arrowio"
 	"fletch/format/parquetio"
+	"fletch/internal/data/batch"
 	"fletch/internal/plan"
 	"fletch/internal/probe"
 	"fletch/storage/storagetest"

@@ -12,10 +12,10 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/budget"
 	"fletch/fault"
 	"fletch/internal/auth/mask"
 	"fletch/internal/coord/ratelimit"
+	"fletch/internal/data/budget"
 	"fletch/internal/plan"
 	"fletch/master/schedule"
 	"fletch/master/state"

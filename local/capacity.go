@@ -1,7 +1,7 @@
 package local
 
 import (
-	"fletch/engine/budget"
+	"fletch/internal/data/budget"
 	"fletch/internal/sys/machine"
 	"fletch/worker/attempt"
 )

@@ -13,8 +13,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
-	"fletch/engine/batch"
-	"fletch/engine/batch/frame"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/frame"
 	"fletch/internal/plan"
 	"fletch/internal/submit/rerun"
 	"fletch/internal/text/terminal"

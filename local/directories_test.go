@@ -8,13 +8,13 @@ import (
 	"testing"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/format/csvio"
 	"fletch/format/jsonio"
 	"fletch/format/sink"
 	"fletch/format/textio"
+	"fletch/internal/data/batch"
+	"fletch/internal/diag/faulttest"
 	"fletch/local"
 )
 

@@ -14,13 +14,13 @@ import (
 
 	"fletch/engine"
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/format/arrowio"
 	"fletch/format/csvio"
 	"fletch/format/jsonio"
 	"fletch/format/parquetio"
 	"fletch/format/sink"
 	"fletch/format/textio"
+	"fletch/internal/diag/faulttest"
 	"fletch/local"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"fletch/engine"
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/diag/faulttest"
 	"fletch/local"
 )
 

@@ -9,15 +9,15 @@ import (
 	"testing"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/format/arrowio"
 	"fletch/format/csvio"
 	"fletch/format/jsonio"
 	"fletch/format/parquetio"
 	"fletch/format/sink"
 	sourceopt "fletch/format/source"
+	"fletch/internal/data/batch"
+	"fletch/internal/diag/faulttest"
 	"fletch/local"
 )
 

@@ -8,13 +8,13 @@ import (
 
 	"fletch/engine"
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/format/arrowio"
 	"fletch/format/csvio"
 	"fletch/format/jsonio"
 	"fletch/format/parquetio"
 	sourceopt "fletch/format/source"
 	"fletch/format/textio"
+	"fletch/internal/diag/faulttest"
 	"fletch/local"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"fletch/engine"
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/format/textio"
+	"fletch/internal/diag/faulttest"
 	"fletch/local"
 	"fletch/report"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"fletch/engine/batch/frame"
+	"fletch/internal/data/frame"
 	"fletch/shuffle/extent"
 )
 

@@ -16,8 +16,8 @@ import (
 	"go.uber.org/goleak"
 	"pgregory.net/rapid"
 
-	"fletch/engine/budget"
 	"fletch/engine/coro"
+	"fletch/internal/data/budget"
 	"fletch/internal/plan"
 	_ "fletch/test/seed" // seeds rapid
 )

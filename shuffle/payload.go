@@ -7,9 +7,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/pierrec/lz4/v4"
 
-	"fletch/engine/batch/frame"
-	"fletch/engine/batch/gather"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/data/frame"
+	"fletch/internal/data/gather"
 	"fletch/internal/data/zone"
 )
 

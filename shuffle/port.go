@@ -8,9 +8,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch/frame"
-	"fletch/engine/batch/gather"
 	"fletch/fault"
+	"fletch/internal/data/frame"
+	"fletch/internal/data/gather"
 	"fletch/internal/data/zone"
 	"fletch/shuffle/extent"
 )

@@ -7,8 +7,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch/frame"
 	"fletch/engine/coro"
+	"fletch/internal/data/frame"
 	"fletch/shuffle/extent"
 )
 

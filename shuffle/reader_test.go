@@ -11,9 +11,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"pgregory.net/rapid"
 
-	"fletch/engine/batch/frame"
-	"fletch/engine/batch/gather"
 	"fletch/engine/coro"
+	"fletch/internal/data/frame"
+	"fletch/internal/data/gather"
 )
 
 // A range of partitions comes back in order, whatever the sizes of its frames and wherever its blocks are.

@@ -10,8 +10,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/batch/gather"
 	"fletch/engine/coro"
+	"fletch/internal/data/gather"
 )
 
 // TestSizesFollowFromRows writes rows of all kinds of columns. However they are divided into batches and frames, and wherever these are, the

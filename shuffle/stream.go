@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"fletch/engine/batch/frame"
+	"fletch/internal/data/frame"
 	"fletch/shuffle/extent"
 )
 

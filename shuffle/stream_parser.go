@@ -3,7 +3,7 @@ package shuffle
 import (
 	"fmt"
 
-	"fletch/engine/batch/frame"
+	"fletch/internal/data/frame"
 	"fletch/shuffle/extent"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"fletch/engine/batch/frame"
+	"fletch/internal/data/frame"
 	"fletch/shuffle/extent"
 )
 

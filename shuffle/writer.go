@@ -9,12 +9,12 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch/frame"
-	"fletch/engine/batch/gather"
-	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/fault"
+	"fletch/internal/data/budget"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/data/frame"
+	"fletch/internal/data/gather"
 	"fletch/internal/plan"
 	"fletch/shuffle/extent"
 )

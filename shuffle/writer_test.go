@@ -12,10 +12,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/batch/frame"
-	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/fault"
+	"fletch/internal/data/budget"
+	"fletch/internal/data/frame"
 )
 
 func TestConfig(t *testing.T) {

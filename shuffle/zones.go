@@ -5,8 +5,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch/frame"
-	"fletch/engine/batch/gather"
+	"fletch/internal/data/frame"
+	"fletch/internal/data/gather"
 	"fletch/internal/data/zone"
 )
 

@@ -14,10 +14,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/batch"
-	"fletch/engine/batch/frame"
-	"fletch/engine/batch/gather"
 	"fletch/engine/coro"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/frame"
+	"fletch/internal/data/gather"
 	"fletch/internal/data/zone"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/plan"
 )
 

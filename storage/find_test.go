@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/plan"
 )
 

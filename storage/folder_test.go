@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/diag/faulttest"
 )
 
 func TestPutOverADirectory(t *testing.T) {

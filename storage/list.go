@@ -15,9 +15,9 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
-	"fletch/engine/plan/where"
 	"fletch/fault"
 	"fletch/internal/plan"
+	"fletch/internal/plan/where"
 	"fletch/internal/sys/vfs"
 	"fletch/storage/internal/glob"
 )

@@ -7,8 +7,8 @@ import (
 
 	"github.com/bmatcuk/doublestar/v4"
 
-	"fletch/engine/plan/where"
 	"fletch/internal/files/fileref"
+	"fletch/internal/plan/where"
 	"fletch/storage/internal/glob"
 	"fletch/storage/internal/table"
 )

@@ -10,10 +10,10 @@ import (
 	"strings"
 	"syscall"
 
-	"fletch/engine/plan/where"
 	"fletch/fault"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
+	"fletch/internal/plan/where"
 	"fletch/internal/sys/vfs"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/sys/vfs"
 	"fletch/internal/sys/vfs/memfs"
 )

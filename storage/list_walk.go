@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"fletch/engine/plan/where"
+	"fletch/internal/plan/where"
 	"fletch/internal/sys/vfs"
 	"fletch/storage/internal/glob"
 )

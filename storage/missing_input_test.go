@@ -5,8 +5,8 @@ import (
 	"os"
 	"testing"
 
-	"fletch/engine/plan/where"
 	"fletch/internal/plan"
+	"fletch/internal/plan/where"
 )
 
 // An input whose files the conditions exclude is not missing: every machine would find the same.

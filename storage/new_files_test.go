@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/files/consumed"
 	"fletch/internal/files/ledger"
 	"fletch/internal/files/manifest"

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"

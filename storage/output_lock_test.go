@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/plan"
 	"fletch/internal/sys/platform"
 	"fletch/internal/sys/vfs"

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"

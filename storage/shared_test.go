@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 	"fletch/test/seed"

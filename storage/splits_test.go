@@ -17,7 +17,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/plan"
 	"fletch/storage/content"
 )

@@ -19,10 +19,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/engine"
-	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/internal/commit/steps"
 	"fletch/internal/control/planlog"
+	"fletch/internal/data/budget"
 	"fletch/internal/plan"
 	"fletch/internal/sys/machine"
 	"fletch/master/schedule"

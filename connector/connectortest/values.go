@@ -9,7 +9,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/batch"
+	"fletch/internal/data/batch"
 )
 
 // bag counts records by their text.

@@ -28,12 +28,12 @@ import (
 	"time"
 	"unsafe"
 
-	"fletch/engine/batch/decimal"
-	"fletch/engine/internal/clone"
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/fold"
-	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/aggregate"
+	"fletch/internal/data/clone"
+	"fletch/internal/data/decimal"
+	"fletch/internal/data/layout"
 )
 
 // Column says how one field of a result is computed. Make it with a function of this package or of sketch: its fields are not an API.

@@ -6,12 +6,12 @@ import (
 	"sync"
 	"unsafe"
 
-	"fletch/engine/batch/decimal"
 	"fletch/engine/exec"
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/fold"
-	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/aggregate"
+	"fletch/internal/data/decimal"
+	"fletch/internal/data/layout"
 )
 
 // Mean is the arithmetic mean. That of decimals is computed from their exact sum.

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"runtime/debug"
 
-	"fletch/engine/batch"
 	"fletch/fault"
+	"fletch/internal/data/batch"
 	"fletch/internal/plan"
 )
 

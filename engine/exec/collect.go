@@ -6,10 +6,10 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
-	"fletch/engine/internal/clone"
-	"fletch/engine/internal/layout"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/clone"
 	"fletch/internal/data/convert"
+	"fletch/internal/data/layout"
 )
 
 // longVector is the length from which the fixed costs of a vector are less than those of copying it.

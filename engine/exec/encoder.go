@@ -5,8 +5,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
 	"fletch/fault"
+	"fletch/internal/data/batch"
 )
 
 // Encoder collects records one by one into batches, and writes these to the port of a node.

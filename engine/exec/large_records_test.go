@@ -7,7 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/batch"
+	"fletch/internal/data/batch"
 )
 
 func TestLargestValue(t *testing.T) {

@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
+	"fletch/internal/data/budget"
 )
 
 // TestHold takes memory for buffers in small increments. They get the share's guaranteed minimum, even if operators of the task hold

@@ -6,7 +6,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
+	"fletch/internal/data/batch"
 )
 
 // Mapper stores a function's results for the first records of a vector at out, and returns their number. It stops when the strings of the

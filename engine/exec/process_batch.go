@@ -5,7 +5,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
+	"fletch/internal/data/batch"
 )
 
 // maxProcessBytes ends a batch of ProcessBatch early, so that many large records in a row do not exhaust the memory.

@@ -15,9 +15,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/fault"
+	"fletch/internal/data/batch"
 )
 
 func TestRunStopsEarly(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
+	"fletch/internal/data/batch"
 )
 
 // Pull decodes the batches of src and feeds their rows to a stream, until the end of src or until the stream wants no more.

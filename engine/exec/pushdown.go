@@ -1,10 +1,10 @@
 package exec
 
 import (
-	"fletch/engine/batch"
-	"fletch/engine/plan/where"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/keyset"
 	"fletch/internal/data/zerocopy"
+	"fletch/internal/plan/where"
 )
 
 // Restricted is a Source that can read less if it knows what its consumers need.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"fletch/engine/batch"
 	"fletch/fault"
+	"fletch/internal/data/batch"
 	"fletch/internal/plan"
 )
 

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"fletch/engine/budget"
+	"fletch/internal/data/budget"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"fletch/engine/budget"
+	"fletch/internal/data/budget"
 	"fletch/internal/plan"
 )
 

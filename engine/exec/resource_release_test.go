@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"fletch/engine/budget"
 	"fletch/engine/exec"
+	"fletch/internal/data/budget"
 	"fletch/internal/plan"
 )
 

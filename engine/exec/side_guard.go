@@ -5,7 +5,7 @@ import (
 	"hash/maphash"
 	"unsafe"
 
-	"fletch/engine/batch"
+	"fletch/internal/data/batch"
 )
 
 // errSideChanged is the mistake of a function that does not treat its side input as read-only.

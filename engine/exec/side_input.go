@@ -7,8 +7,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
-	"fletch/engine/budget"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/budget"
 )
 
 // ReadSideInput returns all records of a side input, in the order of its partitions and of the attempts that wrote them. The caller must

@@ -10,11 +10,11 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/batch"
-	"fletch/engine/budget"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
 	"fletch/fault"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/budget"
 )
 
 func TestReadSideInput(t *testing.T) {

@@ -17,11 +17,11 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/engine"
-	"fletch/engine/batch"
-	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/budget"
 	"fletch/internal/plan"
 	"fletch/internal/plan/planner/current"
 	_ "fletch/test/seed" // seeds rapid

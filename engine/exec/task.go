@@ -8,9 +8,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/internal/coord/ratelimit"
+	"fletch/internal/data/budget"
 	"fletch/internal/diag/joinrows"
 	"fletch/internal/diag/warning"
 	"fletch/internal/plan"

@@ -6,8 +6,8 @@ import (
 	"reflect"
 	"unsafe"
 
-	"fletch/engine/batch"
-	"fletch/engine/internal/layout"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/layout"
 )
 
 // Top is the order of a TopN, for one task.

@@ -7,9 +7,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
-	"fletch/engine/internal/clone"
-	"fletch/engine/internal/layout"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/clone"
+	"fletch/internal/data/layout"
 )
 
 // Type is a type of records. Operators handle records by their addresses, so they are not generic, and are not compiled again for each job.

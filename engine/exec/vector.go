@@ -5,7 +5,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/internal/layout"
+	"fletch/internal/data/layout"
 )
 
 const (

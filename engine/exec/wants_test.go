@@ -8,8 +8,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/internal/data/batch"
 	"fletch/internal/plan"
 )
 

@@ -9,8 +9,8 @@ import (
 	"unsafe"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/engine/graph"
+	"fletch/internal/data/batch"
 )
 
 // Duplicates groups texts that match, directly or through other texts. It returns each key but the smallest of its group, with that

@@ -1,3 +1,4 @@
+// Package cookbook holds the recipes of docs/cookbook.md, as examples that go test runs.
 package cookbook
 
 import (

@@ -7,7 +7,6 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
-	"fletch/engine/plan/where"
 	"fletch/format/internal/filename"
 	"fletch/format/internal/form"
 	"fletch/format/internal/input"
@@ -15,6 +14,7 @@ import (
 	"fletch/format/sink"
 	"fletch/format/source"
 	"fletch/internal/plan"
+	"fletch/internal/plan/where"
 )
 
 // Read returns the records of the Arrow files and streams that the patterns name. Each pattern is a path, a directory (all

@@ -9,9 +9,9 @@ import (
 
 	flatbuffers "github.com/google/flatbuffers/go"
 
-	"fletch/engine/batch"
 	"fletch/format/internal/input/inputtest"
 	"fletch/internal/data/arrowmeta"
+	"fletch/internal/data/batch"
 	"fletch/storage/storagetest"
 )
 

@@ -10,10 +10,10 @@ import (
 
 	"fletch/engine"
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/format/arrowio"
 	"fletch/format/parquetio"
 	"fletch/format/sink"
+	"fletch/internal/diag/faulttest"
 	"fletch/local"
 )
 

@@ -7,11 +7,11 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch/gather"
 	"fletch/fault"
 	"fletch/format/internal/dirs"
 	"fletch/format/internal/input"
 	"fletch/format/internal/missingfield"
+	"fletch/internal/data/gather"
 	"fletch/internal/files/readnotes"
 	"fletch/internal/plan"
 )

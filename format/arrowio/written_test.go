@@ -7,9 +7,9 @@ import (
 
 	"fletch/engine"
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/format/arrowio"
 	"fletch/format/parquetio"
+	"fletch/internal/diag/faulttest"
 	"fletch/local"
 )
 

@@ -14,9 +14,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"go.uber.org/goleak"
 
-	"fletch/engine/batch"
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/data/batch"
+	"fletch/internal/diag/faulttest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

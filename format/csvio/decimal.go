@@ -8,7 +8,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
-	"fletch/engine/batch/decimal"
+	"fletch/internal/data/decimal"
 )
 
 // parseUnits returns the parser of decimals with a number of places. It handles only the common forms.

@@ -13,10 +13,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/bitutil"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/batch"
-	"fletch/engine/batch/decimal"
 	"fletch/format/internal/jsontext"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/data/decimal"
 	"fletch/internal/data/zerocopy"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"fletch/engine/batch"
+	"fletch/internal/data/batch"
 	"fletch/storage/storagetest"
 )
 

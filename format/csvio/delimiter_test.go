@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/data/batch"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 )

@@ -11,10 +11,10 @@ import (
 
 	"fletch/engine"
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/format/csvio"
 	"fletch/format/sink"
 	"fletch/format/source"
+	"fletch/internal/diag/faulttest"
 	"fletch/local"
 	"fletch/storage/object"
 	"fletch/storage/object/objecttest"

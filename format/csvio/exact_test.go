@@ -3,9 +3,9 @@ package csvio
 import (
 	"testing"
 
-	"fletch/engine/batch"
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/data/batch"
+	"fletch/internal/diag/faulttest"
 	"fletch/storage/storagetest"
 )
 

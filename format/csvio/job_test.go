@@ -10,9 +10,9 @@ import (
 
 	"fletch/engine"
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/format/csvio"
 	"fletch/format/source"
+	"fletch/internal/diag/faulttest"
 	"fletch/local"
 	"fletch/storage/storagetest"
 )

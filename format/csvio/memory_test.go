@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/format/internal/input"
 	"fletch/format/internal/input/inputtest"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 )

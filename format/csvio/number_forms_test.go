@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"fletch/engine/batch"
-	"fletch/engine/batch/decimal"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/decimal"
 	"fletch/storage/storagetest"
 )
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/engine/batch"
 	"fletch/format/internal/input/inputtest"
+	"fletch/internal/data/batch"
 	"fletch/internal/plan"
 )
 

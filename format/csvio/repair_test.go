@@ -8,10 +8,10 @@ import (
 
 	"golang.org/x/text/encoding/charmap"
 
-	"fletch/engine/batch"
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/format/source"
+	"fletch/internal/data/batch"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 )

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"fletch/engine/batch"
+	"fletch/internal/data/batch"
 	"fletch/internal/text/timetext"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/batch"
+	"fletch/internal/data/batch"
 )
 
 // BenchmarkWriteSums writes rows as the db-benchmark's queries give them.

@@ -11,10 +11,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"golang.org/x/sync/errgroup"
 
-	"fletch/engine/batch"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/table"
 	"fletch/format/parquetio"
+	"fletch/internal/data/batch"
 	"fletch/internal/probe"
 )
 

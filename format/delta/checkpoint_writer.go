@@ -13,11 +13,11 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/format/internal/form"
 	"fletch/format/internal/tablesink"
 	"fletch/format/sink"
+	"fletch/internal/data/batch"
 )
 
 // Checkpoint writes a classic checkpoint of a try's version, if one is due. It leaves out later versions, because their

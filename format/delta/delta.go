@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"fletch/engine"
-	"fletch/engine/plan/where"
 	"fletch/format/internal/table"
 	"fletch/format/source"
+	"fletch/internal/plan/where"
 	"fletch/internal/probe"
 )
 

@@ -10,10 +10,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/format/internal/input"
+	"fletch/internal/data/batch"
 	"fletch/internal/plan"
 )
 

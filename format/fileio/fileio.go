@@ -7,9 +7,9 @@ import (
 	"sync"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/format/source"
+	"fletch/internal/data/batch"
 	"fletch/internal/plan"
 )
 

@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"fletch/engine"
-	"fletch/engine/plan/where"
 	"fletch/format/iceberg/internal/catalog"
 	"fletch/format/internal/table"
 	"fletch/format/source"
+	"fletch/internal/plan/where"
 	"fletch/internal/probe"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"fletch/engine/plan/where"
 	"fletch/format/internal/table"
+	"fletch/internal/plan/where"
 	_ "fletch/test/seed" // seeds rapid
 )
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/engine/batch"
 	"fletch/format/internal/lines"
+	"fletch/internal/data/batch"
 	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 )

@@ -9,7 +9,6 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/format/internal/filename"
 	forms "fletch/format/internal/form"
 	"fletch/format/internal/input"
@@ -18,6 +17,7 @@ import (
 	"fletch/format/internal/writecheck"
 	"fletch/format/sink"
 	"fletch/format/source"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/convert"
 	"fletch/internal/plan"
 )

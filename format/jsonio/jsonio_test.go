@@ -13,8 +13,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"go.uber.org/goleak"
 
-	"fletch/engine/batch"
 	"fletch/fault"
+	"fletch/internal/data/batch"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/engine/batch"
+	"fletch/internal/data/batch"
 	"fletch/internal/plan"
 )
 

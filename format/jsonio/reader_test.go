@@ -15,11 +15,11 @@ import (
 
 	"pgregory.net/rapid"
 
-	"fletch/engine/batch"
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/lines"
+	"fletch/internal/data/batch"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 	_ "fletch/test/seed" // seeds rapid

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/format/internal/input/inputtest"
+	"fletch/internal/diag/faulttest"
 	"fletch/storage/storagetest"
 )
 

@@ -6,12 +6,12 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/plan/where"
 	"fletch/format/internal/cast"
 	"fletch/format/internal/dirs"
 	"fletch/format/internal/parquet"
 	"fletch/internal/data/bufpool"
 	"fletch/internal/data/convert"
+	"fletch/internal/plan/where"
 )
 
 // filter is a condition on the rows of a file. Rows are numbered from the beginning of a batch, and are in ascending order.

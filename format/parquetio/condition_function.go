@@ -9,15 +9,15 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/plan/where"
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/bufpool"
 	"fletch/internal/data/purego"
 	"fletch/internal/data/zerocopy"
+	"fletch/internal/plan/where"
 )
 
 // function matches the rows for whose value in a column a function of the job returns true.

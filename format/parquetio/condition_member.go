@@ -7,11 +7,11 @@ import (
 	"slices"
 
 	"fletch/engine/exec"
-	"fletch/engine/plan/where"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 	"fletch/internal/data/keyset"
 	"fletch/internal/data/zerocopy"
+	"fletch/internal/plan/where"
 )
 
 // member matches the rows whose key in a column is in a set.

@@ -6,11 +6,11 @@ import (
 	"math/big"
 	"strconv"
 
-	"fletch/engine/plan/where"
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 	"fletch/internal/data/zerocopy"
+	"fletch/internal/plan/where"
 )
 
 // pair compares two columns.

@@ -13,10 +13,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/format/internal/input/inputtest"
+	"fletch/internal/data/batch"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 )

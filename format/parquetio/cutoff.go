@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"fletch/engine/exec"
-	"fletch/engine/plan/where"
 	"fletch/format/internal/parquet"
+	"fletch/internal/plan/where"
 )
 
 // cutoff matches the rows that may still be among the first of an order. Rows that equal the cutoff match, so ties are left to the TopN.

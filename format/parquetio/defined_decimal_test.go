@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"fletch/engine"
-	"fletch/engine/batch/decimal"
+	"fletch/internal/data/decimal"
 	"fletch/local"
 )
 

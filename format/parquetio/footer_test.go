@@ -12,8 +12,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch"
-	"fletch/engine/batch"
 	"fletch/format/internal/parquet"
+	"fletch/internal/data/batch"
 )
 
 func TestCreatedBy(t *testing.T) {

@@ -19,8 +19,8 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/format/internal/parquet"
+	"fletch/internal/data/batch"
 )
 
 // hit is a row of a log.

@@ -16,8 +16,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"golang.org/x/sync/errgroup"
 
-	"fletch/engine/batch"
 	"fletch/format/internal/input/inputtest"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/keyset"
 	"fletch/internal/plan"
 	"fletch/internal/probe"

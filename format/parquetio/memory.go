@@ -3,8 +3,8 @@ package parquetio
 import (
 	"errors"
 
-	"fletch/engine/budget"
 	"fletch/format/internal/input"
+	"fletch/internal/data/budget"
 )
 
 // memoryAccount counts the memory of a reader's buffers.

@@ -6,11 +6,11 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/plan/where"
 	"fletch/format/internal/dirs"
 	"fletch/format/internal/missingfield"
 	"fletch/format/internal/parquet"
 	"fletch/internal/data/convert"
+	"fletch/internal/plan/where"
 )
 
 // seenNames collects the columns that the files of a split have. Partial accepts a file that lacks one, so it would hide a wrong name.

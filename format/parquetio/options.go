@@ -6,13 +6,13 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/plan/where"
 	"fletch/format/internal/filename"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/writecheck"
 	"fletch/format/sink"
 	"fletch/format/source"
 	"fletch/internal/data/convert"
+	"fletch/internal/plan/where"
 )
 
 // Option configures how Read reads files. The options of package source can be assigned to it.

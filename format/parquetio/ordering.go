@@ -10,12 +10,12 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
-	"fletch/engine/plan/where"
 	"fletch/format/internal/cast"
 	"fletch/format/internal/exact"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 	"fletch/internal/data/zerocopy"
+	"fletch/internal/plan/where"
 )
 
 // ordering turns the stored values of a column into keys that compare as the values do: int32, int64 or strings. Conditions compare keys,

@@ -16,12 +16,12 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine"
-	"fletch/engine/batch"
-	"fletch/engine/plan/where"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/parquet"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/zerocopy"
 	"fletch/internal/plan"
+	"fletch/internal/plan/where"
 	"fletch/storage/storagetest"
 )
 

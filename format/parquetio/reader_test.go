@@ -25,11 +25,11 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/parquet"
+	"fletch/internal/data/batch"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 	"fletch/test/seed"

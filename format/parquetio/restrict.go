@@ -7,8 +7,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
-	"fletch/engine/plan/where"
 	"fletch/format/internal/cast"
+	"fletch/internal/plan/where"
 )
 
 // Restrict implements exec.Restricted.

@@ -9,9 +9,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
-	"fletch/engine/batch/decimal"
 	"fletch/format/internal/cast"
 	"fletch/format/internal/jsontext"
+	"fletch/internal/data/decimal"
 	"fletch/internal/data/zerocopy"
 )
 

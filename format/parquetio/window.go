@@ -8,9 +8,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"fletch/engine/batch/gather"
 	"fletch/fault"
 	"fletch/format/internal/parquet"
+	"fletch/internal/data/gather"
 )
 
 // window is the rows from which a batch is made. Each condition reads its columns and drops rows. Then the other columns are read, and

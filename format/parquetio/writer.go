@@ -7,10 +7,10 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch/gather"
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/format/internal/parquet"
+	"fletch/internal/data/gather"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/batch"
 	"fletch/format/internal/input/inputtest"
+	"fletch/internal/data/batch"
 	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 )

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"fletch/engine/batch"
 	"fletch/format/internal/filename"
 	"fletch/format/internal/missingfield"
+	"fletch/internal/data/batch"
 )
 
 // Column reads a field from a column with another name, so that one struct serves several tables of the same shape:

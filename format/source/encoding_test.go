@@ -11,12 +11,12 @@ import (
 
 	"fletch/engine"
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/format/csvio"
 	"fletch/format/jsonio"
 	"fletch/format/parquetio"
 	"fletch/format/source"
 	"fletch/format/textio"
+	"fletch/internal/diag/faulttest"
 	"fletch/local"
 	"fletch/storage/storagetest"
 )

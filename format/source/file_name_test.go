@@ -9,10 +9,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/format/source"
+	"fletch/internal/data/batch"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/plan"
 	"fletch/local"
 )

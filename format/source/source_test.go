@@ -11,12 +11,12 @@ import (
 
 	"fletch/engine"
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/format/csvio"
 	"fletch/format/fileio"
 	"fletch/format/parquetio"
 	"fletch/format/source"
 	"fletch/format/textio"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/plan"
 	"fletch/local"
 )

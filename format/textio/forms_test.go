@@ -15,8 +15,8 @@ import (
 	"golang.org/x/text/encoding/unicode/utf32"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/format/internal/input/inputtest"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 )

@@ -15,11 +15,11 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/format/internal/filename"
 	"fletch/format/internal/input"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/lines"
+	"fletch/internal/data/batch"
 	"fletch/internal/plan"
 	"fletch/local"
 	"fletch/storage/storagetest"

@@ -18,9 +18,9 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/lines"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/plan"
 	"fletch/storage/storagetest"
 )

@@ -11,11 +11,11 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/input"
 	"fletch/format/internal/lines"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/bufpool"
 	"fletch/internal/plan"
 	"fletch/storage"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"fletch/engine/plan/where"
+	"fletch/internal/plan/where"
 	"fletch/internal/text/units"
 )
 

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"io"
 
-	"fletch/engine/batch/frame"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/data/frame"
 )
 
 // Cursor is the unread rest of a list of extents.

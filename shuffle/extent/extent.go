@@ -3,7 +3,7 @@
 // outputs and spilled runs are lists of extents. Layout: docs/format/shuffle.md, frame.md. This package is not an API.
 package extent
 
-import "fletch/engine/batch/frame"
+import "fletch/internal/data/frame"
 
 // Extent says where some frames are that were written together.
 type Extent struct {

@@ -11,9 +11,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch/frame"
-	"fletch/engine/budget"
 	"fletch/engine/coro"
+	"fletch/internal/data/budget"
+	"fletch/internal/data/frame"
 	"fletch/internal/plan"
 )
 

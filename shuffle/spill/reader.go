@@ -7,9 +7,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch/frame"
 	"fletch/engine/coro"
 	"fletch/fault"
+	"fletch/internal/data/frame"
 	"fletch/shuffle/extent"
 )
 

@@ -12,9 +12,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"fletch/engine/batch/frame"
 	"fletch/engine/coro"
 	"fletch/fault"
+	"fletch/internal/data/frame"
 	_ "fletch/test/seed" // seeds rapid
 )
 

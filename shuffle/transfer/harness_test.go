@@ -17,8 +17,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"go.uber.org/goleak"
 
-	"fletch/engine/budget"
 	"fletch/engine/coro"
+	"fletch/internal/data/budget"
 	"fletch/shuffle"
 )
 

@@ -14,8 +14,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/budget"
 	"fletch/engine/coro"
+	"fletch/internal/data/budget"
 	"fletch/shuffle"
 )
 

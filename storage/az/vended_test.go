@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/internal/auth/catalogcreds"
+	"fletch/internal/diag/faulttest"
 	"fletch/storage/object"
 )
 

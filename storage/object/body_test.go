@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/diag/faulttest"
 	"fletch/storage"
 	"fletch/storage/object"
 	"fletch/storage/object/objecttest"

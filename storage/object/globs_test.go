@@ -10,11 +10,11 @@ import (
 
 	"fletch/engine"
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/format/fileio"
 	"fletch/format/sink"
 	"fletch/format/source"
 	"fletch/format/textio"
+	"fletch/internal/diag/faulttest"
 	"fletch/local"
 	"fletch/storage"
 	"fletch/storage/object/objecttest"

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/engine/plan/where"
 	"fletch/fault"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
+	"fletch/internal/plan/where"
 )
 
 // suspects are the directories in a listing that may contain unpublished files: there is a reservation, or its name was not in the same page as the

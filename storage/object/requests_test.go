@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"fletch/engine"
-	"fletch/engine/plan/where"
 	"fletch/fault"
 	"fletch/format/csvio"
 	"fletch/format/textio"
 	"fletch/internal/plan"
+	"fletch/internal/plan/where"
 	"fletch/local"
 	"fletch/storage"
 	"fletch/storage/object/objecttest"

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/object"

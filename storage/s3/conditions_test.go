@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/internal/commit/dirstore"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/object"

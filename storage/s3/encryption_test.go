@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/diag/faulttest"
 )
 
 func TestEncryption(t *testing.T) {

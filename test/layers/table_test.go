@@ -7,8 +7,8 @@ package layers
 var layers = []layer{
 	{"base", "fault internal/text", ""},
 	{"system", "internal/sys internal/auth internal/coord internal/diag", ""},
-	{"data", "internal/data engine/batch engine/internal/layout engine/internal/clone", ""},
-	{"runtime", "engine/coro engine/budget", ""},
+	{"data", "internal/data engine/batch", ""},
+	{"runtime", "engine/coro internal/data/budget", ""},
 	{"plan", "internal/plan engine/plan", ""},
 	{"files", "internal/files", "plan"},
 	{"storage", "storage", "system plan files"},
@@ -30,7 +30,7 @@ var layers = []layer{
 	{"local", "local", "system data runtime plan storage shuffle exec engine report commit attempt state control /internal/submit/rerun"},
 	{"worker", "worker", "system runtime plan storage shuffle exec engine report commit attempt api serve plugins /internal/submit/jobfiles"},
 	{"master", "master dashboard", "system plan report state control api serve plugins"},
-	{"libraries", "engine/graph engine/minhash connector/postgres connector/connectortest", "/engine$ /engine/batch$ /connector$ /local$"},
+	{"libraries", "engine/graph engine/minhash connector/postgres connector/connectortest", "/engine$ /internal/data/batch$ /connector$ /local$"},
 	{"programs", "cmd plugins/open plugins/host plugins/static plugins/internal examples bench test packaging tools", "*"},
 }
 
@@ -40,7 +40,7 @@ var bans = []ban{
 	{"decisions are pure", pure, "net os io/fs sync math/rand crypto/rand golang.org/x/sync " + impure},
 	{"a simulation follows from its seed", "test/sim", "net os sync " + impure + " -fletch/master/journal"},
 	{"plans are pure", "internal/plan engine/plan", "net os"},
-	{"it has no dependencies", "fault$ internal/coord/outcome internal/coord/ratelimit engine/internal/layout " + oracle, "fletch"},
+	{"it has no dependencies", "fault$ internal/coord/outcome internal/coord/ratelimit internal/data/layout " + oracle, "fletch"},
 	{"the leader plans in planlog", "* " + planners, "fletch/internal/plan/planner"},
 	{"masters use internal/plan", "master internal/control api", "fletch/engine/plan$"},
 	{"old logs need frozen rules", "master/state master/replica", "fletch/internal/control fletch/internal/plan/planner$"},

@@ -68,7 +68,7 @@ var table = []file{
 	{"engine/internal/operator/join/crew.go", []safeguard{
 		{"a table that lacks the part of a failed attempt", `«s.failed.Store(true)»`, skipped, "TestCrewBuildsTable"},
 	}},
-	{"engine/batch/frame/frame.go", []safeguard{
+	{"internal/data/frame/frame.go", []safeguard{
 		{"a damaged header", `if «crc32.Checksum(b[:20], castagnoli) != binary.LittleEndian.Uint32(b[20:])» {`, "false", "TestEveryFlippedBitIsFound"},
 		{"a damaged payload", `if «crc32.Checksum(payload, castagnoli) != h.crc» {`, "false",
 			"TestEveryFlippedBitIsFound shuffle.TestEveryFlippedByteIsFound shuffle.TestDamagedMemory shuffle/spill.TestFlippedBits"},

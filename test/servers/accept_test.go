@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/plan"
 	"fletch/storage"
 	_ "fletch/storage/az"

@@ -55,6 +55,9 @@ if predates 1.9; then
 	# Each format has its own options there.
 	sed -i -e '/"fletch\/format\/source"/d' -e 's/sourceopt\./jsonio./' "$tests/pipeline_test.go"
 fi
+if predates 1.11; then
+	find "$tests" -name '*.go' -exec sed -i 's#"fletch/internal/diag/faulttest"#"fletch/fault/faulttest"#' {} +
+fi
 packages=(. masters)
 if predates 1.10; then
 	packages=(.)

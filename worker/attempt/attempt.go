@@ -10,11 +10,11 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/coord/ratelimit"
+	"fletch/internal/data/budget"
 	"fletch/internal/plan"
 	"fletch/shuffle"
 	"fletch/storage"

@@ -19,11 +19,11 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/engine"
-	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/format/textio"
+	"fletch/internal/data/budget"
 	"fletch/internal/plan"
 	"fletch/internal/plan/planner"
 	"fletch/internal/plan/planner/current"

@@ -5,9 +5,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
 	"fletch/engine/coro"
 	"fletch/engine/exec"
+	"fletch/internal/data/batch"
 	"fletch/internal/plan"
 )
 

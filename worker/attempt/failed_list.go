@@ -10,7 +10,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/engine/exec/mergesort"
+	"fletch/internal/data/mergesort"
 	"fletch/internal/plan"
 	"fletch/storage"
 )

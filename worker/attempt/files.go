@@ -13,8 +13,8 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/engine/exec"
-	"fletch/engine/plan/where"
 	"fletch/internal/plan"
+	"fletch/internal/plan/where"
 	"fletch/storage"
 )
 

@@ -3,8 +3,8 @@ package attempt
 import (
 	"testing"
 
-	"fletch/engine/budget"
 	"fletch/engine/exec"
+	"fletch/internal/data/budget"
 	"fletch/internal/plan"
 )
 

@@ -12,10 +12,10 @@ import (
 	"testing"
 
 	"fletch/engine"
-	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/fault"
 	"fletch/format/textio"
+	"fletch/internal/data/budget"
 	"fletch/internal/plan"
 	"fletch/shuffle"
 	"fletch/shuffle/spill"

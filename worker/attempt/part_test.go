@@ -16,9 +16,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
-	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/internal/coord/backoff"
+	"fletch/internal/data/budget"
 	"fletch/internal/plan"
 	"fletch/shuffle"
 	"fletch/storage"

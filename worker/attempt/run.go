@@ -12,9 +12,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/engine/exec"
+	"fletch/internal/data/budget"
 	"fletch/internal/diag/failpoint"
 	"fletch/internal/files/readnotes"
 	"fletch/internal/plan"

@@ -5,8 +5,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
-	"fletch/engine/budget"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/budget"
 	"fletch/internal/plan"
 	"fletch/shuffle"
 )

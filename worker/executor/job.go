@@ -8,10 +8,10 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/fault"
 	"fletch/internal/auth/trust"
+	"fletch/internal/data/budget"
 	"fletch/internal/plan"
 	"fletch/shuffle"
 	"fletch/shuffle/transfer"

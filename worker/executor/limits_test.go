@@ -5,8 +5,8 @@ import (
 	"runtime/debug"
 	"testing"
 
-	"fletch/engine/budget"
 	"fletch/engine/coro"
+	"fletch/internal/data/budget"
 	"fletch/shuffle"
 	"fletch/worker/attempt"
 )

@@ -9,8 +9,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/engine/plan"
+	"fletch/internal/data/batch"
 )
 
 // writeChecksums writes one number for each part, which contest.Checksums adds up. Apart from the columns that name the

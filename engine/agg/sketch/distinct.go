@@ -7,9 +7,9 @@ import (
 	"github.com/axiomhq/hyperloglog"
 
 	"fletch/engine/agg"
-	"fletch/engine/batch"
 	"fletch/engine/internal/field"
-	"fletch/engine/internal/layout"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/layout"
 )
 
 // CountDistinct estimates the number of different values, which may have any type that a key can have. Up to 1,024 values it counts their

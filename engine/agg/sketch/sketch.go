@@ -17,8 +17,8 @@ import (
 	"reflect"
 
 	"fletch/engine/internal/fold"
-	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/aggregate"
+	"fletch/internal/data/layout"
 )
 
 // folding returns the fold of a sketch. The function words calls add with the number of each value, and with what the sketch keeps of it.

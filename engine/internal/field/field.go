@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unsafe"
 
-	"fletch/engine/batch"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/convert"
 )
 

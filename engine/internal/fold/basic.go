@@ -10,9 +10,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
-	"fletch/engine/batch/decimal"
-	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/aggregate"
+	"fletch/internal/data/decimal"
+	"fletch/internal/data/layout"
 )
 
 // Basic are the functions that fold values of one type. They are nil where the type has no such fold.

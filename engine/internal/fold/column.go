@@ -9,9 +9,9 @@ import (
 	"reflect"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/operator/aggregate"
+	"fletch/internal/data/batch"
 )
 
 // Column says how one field of a result is computed.

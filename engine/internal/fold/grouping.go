@@ -6,8 +6,8 @@ import (
 	"slices"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/internal/field"
+	"fletch/internal/data/batch"
 )
 
 // KeySet is a grouping set. It has a bit for each key that it leaves out, in the order of grouping.keys from the lowest bit on.

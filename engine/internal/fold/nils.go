@@ -6,8 +6,8 @@ import (
 	"strings"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/internal/operator/aggregate"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/convert"
 	"fletch/internal/data/zerocopy"
 )

@@ -3,7 +3,7 @@ package fold
 import (
 	"reflect"
 
-	"fletch/engine/batch"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/rowhash"
 )
 

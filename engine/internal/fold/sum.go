@@ -4,8 +4,8 @@ import (
 	"reflect"
 	"unsafe"
 
-	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/aggregate"
+	"fletch/internal/data/layout"
 )
 
 // Sum is the fold that adds up values of one type. Its result has that type too, but its accumulator may be wider.

@@ -8,11 +8,11 @@ import (
 	"slices"
 	"unsafe"
 
-	"fletch/engine/batch"
-	"fletch/engine/internal/clone"
 	"fletch/engine/internal/field"
-	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/aggregate"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/clone"
+	"fletch/internal/data/layout"
 	"fletch/internal/data/rowhash"
 )
 

@@ -13,9 +13,9 @@ import (
 	"time"
 	"unsafe"
 
-	"fletch/engine/batch"
-	"fletch/engine/batch/decimal"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/convert"
+	"fletch/internal/data/decimal"
 	"fletch/internal/data/purego"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 	"unsafe"
 
-	"fletch/engine/batch"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/purego"
 	"fletch/test/gobuild"
 )

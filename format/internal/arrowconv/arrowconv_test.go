@@ -12,7 +12,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/batch"
+	"fletch/internal/data/batch"
 )
 
 // column returns an array of values that are given as JSON.

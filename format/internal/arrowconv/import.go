@@ -1,5 +1,5 @@
 // Package arrowconv converts between the Arrow columns of other programs and those of Fletch's records, which package
-// engine/batch defines. Conversions are lossless: a row with a value that does not fit is reported as bad. A damaged column
+// internal/data/batch defines. Conversions are lossless: a row with a value that does not fit is reported as bad. A damaged column
 // causes a panic, never an invalid result.
 //
 // Package cast converts the values. This package handles Arrow's layouts: nulls, dictionaries, the forms of strings, lists, maps and structs.

@@ -6,10 +6,10 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/plan/where"
 	"fletch/fault"
 	"fletch/internal/data/convert"
 	"fletch/internal/plan"
+	"fletch/internal/plan/where"
 )
 
 // Choose returns the files whose directories match the conditions of source.InDirectories. The listing has excluded only

@@ -11,10 +11,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"fletch/engine/plan/where"
 	"fletch/fault"
 	"fletch/format/internal/jsontext"
 	"fletch/internal/data/convert"
+	"fletch/internal/plan/where"
 )
 
 // valueOf returns the value that the directories above a file give a column. If several name it, the innermost one counts. If no name

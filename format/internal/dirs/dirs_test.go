@@ -11,7 +11,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/diag/faulttest"
 )
 
 var records = arrow.NewSchema([]arrow.Field{

@@ -10,9 +10,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/missingfield"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/convert"
 	"fletch/internal/plan"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"reflect"
 
-	"fletch/engine/plan/where"
+	"fletch/internal/plan/where"
 )
 
 // CheckConditions refuses conditions that would select other rows than they seem to: they see what a file stores, not what a field decodes.

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"fletch/engine/batch/decimal"
 	"fletch/internal/data/convert"
+	"fletch/internal/data/decimal"
 )
 
 // jsonField is a field of a struct, or of a struct embedded in it, as encoding/json sees it.

@@ -11,10 +11,10 @@ import (
 	"unsafe"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/format/internal/jsontext"
 	"fletch/format/sink"
 	"fletch/format/source"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/convert"
 	"fletch/internal/data/zerocopy"
 )
@@ -154,8 +154,8 @@ func isBuiltIn(t reflect.Type) bool {
 	if t == reflect.TypeFor[time.Time]() {
 		return true
 	}
-	own := reflect.TypeFor[engine.Date]().PkgPath()
-	return t.PkgPath() == own || t.PkgPath() == own+"/decimal"
+	path := t.PkgPath()
+	return path == reflect.TypeFor[engine.Date]().PkgPath() || path == reflect.TypeFor[engine.Places0]().PkgPath()
 }
 
 var rawMessageType = reflect.TypeFor[json.RawMessage]()

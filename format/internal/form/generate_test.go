@@ -18,7 +18,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine"
-	"fletch/engine/batch/decimal"
+	"fletch/internal/data/decimal"
 	_ "fletch/test/seed" // seeds rapid
 )
 

@@ -13,8 +13,8 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/format/internal/jsontext"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/convert"
 )
 

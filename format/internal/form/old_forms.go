@@ -12,8 +12,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"fletch/engine/batch"
 	"fletch/format/internal/jsontext"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/convert"
 )
 

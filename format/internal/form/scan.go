@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"fletch/engine"
-	"fletch/engine/plan/where"
 	"fletch/format/source"
 	"fletch/internal/data/convert"
 	"fletch/internal/plan"
+	"fletch/internal/plan/where"
 )
 
 // Scan is engine.From for a format that stores columns, and so is cheap to read again. Unless reading runs code of the job, it tells the

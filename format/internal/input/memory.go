@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 
-	"fletch/engine/budget"
 	"fletch/fault"
+	"fletch/internal/data/budget"
 )
 
 // Memory is the task's share of memory. Buffers that are not small are taken from it.

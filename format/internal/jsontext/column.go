@@ -7,8 +7,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/batch/decimal"
 	"fletch/internal/data/convert"
+	"fletch/internal/data/decimal"
 )
 
 // column collects the values of one column from JSON.

@@ -6,7 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"fletch/engine/batch"
+	"fletch/internal/data/batch"
 	"fletch/internal/text/timetext"
 )
 

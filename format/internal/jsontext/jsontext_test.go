@@ -13,8 +13,8 @@ import (
 	"go.uber.org/goleak"
 	"pgregory.net/rapid"
 
-	"fletch/engine/batch"
-	"fletch/engine/batch/decimal"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/decimal"
 	_ "fletch/test/seed" // seeds rapid
 )
 

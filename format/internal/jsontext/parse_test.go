@@ -11,7 +11,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"pgregory.net/rapid"
 
-	"fletch/engine/batch"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/convert"
 )
 

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"fletch/engine/batch"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/convert"
 )
 

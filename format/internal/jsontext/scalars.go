@@ -12,7 +12,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/batch/decimal"
+	"fletch/internal/data/decimal"
 	"fletch/internal/data/zerocopy"
 )
 

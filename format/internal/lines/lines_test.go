@@ -9,8 +9,8 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/format/internal/input/inputtest"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/plan"
 	"fletch/storage/content"
 	"fletch/storage/storagetest"

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/diag/faulttest"
 )
 
 // writes records the size of each write.

@@ -8,9 +8,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"fletch/engine/batch"
 	"fletch/format/internal/exact"
 	"fletch/format/internal/jsontext"
+	"fletch/internal/data/batch"
 )
 
 // keyColumns returns the keys of equality deletes under unique names, since a dropped one may have the name of another, and the columns as

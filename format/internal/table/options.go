@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"fletch/engine/plan/where"
+	"fletch/internal/plan/where"
 )
 
 // Options are the options that both formats have.

@@ -8,10 +8,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"fletch/engine/plan/where"
 	"fletch/format/internal/parquet"
 	"fletch/format/internal/tablescan"
 	"fletch/internal/plan"
+	"fletch/internal/plan/where"
 )
 
 var positionColumns = arrow.NewSchema([]arrow.Field{

@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"fletch/engine"
-	"fletch/engine/plan/where"
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/format/internal/parquet"
 	"fletch/format/source"
+	"fletch/internal/diag/faulttest"
+	"fletch/internal/plan/where"
 	"fletch/local"
 )
 

@@ -16,7 +16,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/diag/faulttest"
 	"fletch/local"
 	"fletch/storage/object/objecttest"
 	_ "fletch/test/seed" // seeds rapid

@@ -9,10 +9,10 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/exec"
-	"fletch/engine/plan/where"
 	"fletch/format/internal/input"
 	"fletch/format/internal/parquet"
 	"fletch/internal/plan"
+	"fletch/internal/plan/where"
 )
 
 // Spec says what to read of each file.

@@ -9,12 +9,12 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"fletch/engine/batch"
-	"fletch/engine/batch/gather"
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/table"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/gather"
 )
 
 const (

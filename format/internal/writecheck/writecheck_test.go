@@ -8,7 +8,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"pgregory.net/rapid"
 
-	"fletch/engine/batch"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/rowhash"
 	_ "fletch/test/seed" // seeds rapid
 )

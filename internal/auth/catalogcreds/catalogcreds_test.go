@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/diag/faulttest"
 )
 
 var errRefused = errors.New("refused")

@@ -10,7 +10,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch/frame"
+	"fletch/internal/data/frame"
 	"fletch/internal/data/zone"
 	"fletch/internal/plan"
 	"fletch/storage"

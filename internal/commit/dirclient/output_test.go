@@ -16,7 +16,7 @@ import (
 	"unicode"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"

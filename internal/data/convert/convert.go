@@ -1,5 +1,5 @@
 // Package convert says how values of Go types without columns of their own are stored as values of other types: by a codec that the job
-// registers, by the type's own methods, or as a Protocol Buffers message. Package engine/batch compiles these conversions into columns and
+// registers, by the type's own methods, or as a Protocol Buffers message. Package internal/data/batch compiles these conversions into columns and
 // keys. A format changes them, and the names of columns, with a Form.
 package convert
 
@@ -11,7 +11,7 @@ import (
 	"time"
 	"unsafe"
 
-	"fletch/engine/batch/decimal"
+	"fletch/internal/data/decimal"
 )
 
 // Conversion stores the values of a type as values of the type As. Its functions may be called concurrently.
@@ -117,7 +117,7 @@ func IsAny(t reflect.Type) bool { return t.Kind() == reflect.Interface && t.NumM
 
 // IsOptional recognises instances of batch.Optional, but not structs that embed one.
 func IsOptional(t reflect.Type) bool {
-	return t.PkgPath() == "fletch/engine/batch" && strings.HasPrefix(t.Name(), "Optional[")
+	return t.PkgPath() == "fletch/internal/data/batch" && strings.HasPrefix(t.Name(), "Optional[")
 }
 
 // IsTime recognises time.Time and the types defined from it.

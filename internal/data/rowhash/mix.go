@@ -5,7 +5,7 @@ import (
 	"math/bits"
 	"unsafe"
 
-	"fletch/engine/batch"
+	"fletch/internal/data/batch"
 )
 
 // Rows is the most rows that one call hashes.

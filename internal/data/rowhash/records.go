@@ -5,9 +5,9 @@ import (
 	"slices"
 	"unsafe"
 
-	"fletch/engine/batch"
-	"fletch/engine/batch/decimal"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/convert"
+	"fletch/internal/data/decimal"
 	"fletch/internal/data/zerocopy"
 )
 

@@ -13,8 +13,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/batch"
-	"fletch/engine/batch/decimal"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/decimal"
 )
 
 type record struct {

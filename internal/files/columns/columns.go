@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/engine/plan/where"
 	"fletch/fault"
 	"fletch/internal/plan"
+	"fletch/internal/plan/where"
 )
 
 // maxListed is how many changes of each kind an error names.

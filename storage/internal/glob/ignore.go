@@ -8,8 +8,8 @@ import (
 
 	"github.com/bmatcuk/doublestar/v4"
 
-	"fletch/engine/plan/where"
 	"fletch/internal/files/manifest"
+	"fletch/internal/plan/where"
 )
 
 // ignoredNames are globs for the names of files that tools leave next to data. Names that begin with a dot are ignored,

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"fletch/engine/plan/where"
+	"fletch/internal/plan/where"
 )
 
 const deltaDir = "_delta_log/"

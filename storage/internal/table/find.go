@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"fletch/engine/plan/where"
+	"fletch/internal/plan/where"
 )
 
 // probe is the question whether a directory is the root of a table.

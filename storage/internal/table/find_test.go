@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/engine/plan/where"
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/plan"
+	"fletch/internal/plan/where"
 	"fletch/storage"
 	"fletch/storage/object/objecttest"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/engine/plan/where"
+	"fletch/internal/plan/where"
 )
 
 // misreadDirectory returns a directory of an Iceberg table for which a condition on text gives another answer than for its rows, or an empty

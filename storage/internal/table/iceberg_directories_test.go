@@ -3,8 +3,8 @@ package table_test
 import (
 	"testing"
 
-	"fletch/engine/plan/where"
 	"fletch/internal/plan"
+	"fletch/internal/plan/where"
 )
 
 // TestIcebergDirectories refuses only the conditions that Iceberg's spelling of values would make wrong.

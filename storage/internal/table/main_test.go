@@ -14,7 +14,7 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/diag/faulttest"
 	"fletch/internal/plan"
 	"fletch/storage"
 	"fletch/storage/object"

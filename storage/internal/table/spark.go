@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"fletch/engine/plan/where"
+	"fletch/internal/plan/where"
 )
 
 const sparkDir = "_spark_metadata/"

@@ -16,8 +16,8 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/engine/plan/where"
 	"fletch/fault"
+	"fletch/internal/plan/where"
 	"fletch/storage/internal/glob"
 )
 

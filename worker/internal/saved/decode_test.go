@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"fletch/engine"
-	"fletch/engine/batch"
+	"fletch/internal/data/batch"
 	"fletch/storage"
 )
 

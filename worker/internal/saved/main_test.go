@@ -18,8 +18,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"go.uber.org/goleak"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/internal/data/batch"
 	"fletch/storage/object"
 	"fletch/storage/object/objecttest"
 )

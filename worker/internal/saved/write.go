@@ -12,8 +12,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/ipc"
 
-	"fletch/engine/batch/gather"
 	"fletch/fault"
+	"fletch/internal/data/gather"
 	"fletch/internal/data/zone"
 )
 

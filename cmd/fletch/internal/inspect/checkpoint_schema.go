@@ -5,8 +5,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch/decimal"
 	"fletch/internal/commit/checkpoint"
+	"fletch/internal/data/decimal"
 	"fletch/internal/probe"
 )
 

@@ -8,8 +8,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/batch/frame"
 	"fletch/internal/commit/checkpoint"
+	"fletch/internal/data/frame"
 )
 
 // FuzzCheckpointColumns decodes an intact frame with columns that need not be its own.

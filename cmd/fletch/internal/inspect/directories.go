@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"fletch/engine/plan/where"
+	"fletch/internal/plan/where"
 	"fletch/internal/probe"
 )
 

@@ -13,8 +13,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"fletch/engine/batch/decimal"
 	"fletch/internal/data/convert"
+	"fletch/internal/data/decimal"
 	"fletch/internal/probe"
 )
 

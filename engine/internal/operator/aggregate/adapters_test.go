@@ -4,8 +4,8 @@ import (
 	"reflect"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/internal/operator/optest"
+	"fletch/internal/data/batch"
 )
 
 // KeyedFor returns the exchange that folds KVs of K and V to KVs of K and A. If V is None, its records are the keys.

@@ -4,13 +4,13 @@ import (
 	"reflect"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/exec/hashtable"
-	"fletch/engine/exec/mergesort"
-	"fletch/engine/internal/layout"
+	"fletch/engine/internal/hashtable"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/spill"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/layout"
+	"fletch/internal/data/mergesort"
 )
 
 // Pull merges the accumulators of one partition and feeds their results to a stream, until that wants no more.

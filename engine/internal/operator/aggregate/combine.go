@@ -4,11 +4,11 @@ import (
 	"math"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/exec/hashtable"
-	"fletch/engine/internal/layout"
+	"fletch/engine/internal/hashtable"
 	"fletch/engine/internal/operator/keyed"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/layout"
 	"fletch/internal/plan"
 )
 

@@ -1,9 +1,9 @@
 package aggregate
 
 import (
-	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/internal/layout"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/layout"
 )
 
 // takeCached folds n records if a cache spares hashing their keys: that of codes, or that of a large dictionary's entries.

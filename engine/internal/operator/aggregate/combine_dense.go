@@ -7,8 +7,8 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/keyed"
+	"fletch/internal/data/layout"
 )
 
 // denseAccs takes the place of a combiner's table while its keys are integers in a limited range, as IDs often are. It

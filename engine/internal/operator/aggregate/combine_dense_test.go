@@ -6,9 +6,9 @@ import (
 	"slices"
 	"testing"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
+	"fletch/internal/data/batch"
 	"fletch/test/seed"
 )
 

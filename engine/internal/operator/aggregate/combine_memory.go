@@ -4,9 +4,9 @@ import (
 	"reflect"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/exec/hashtable"
+	"fletch/engine/internal/hashtable"
+	"fletch/internal/data/batch"
 )
 
 // A combiner empties its table if the views in it may keep minWaste bytes in memory, and maxWaste times the table's own size. That happens

@@ -9,10 +9,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"pgregory.net/rapid"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
 	"fletch/engine/internal/operator/sorting"
+	"fletch/internal/data/batch"
 )
 
 // combineAll runs records through a combiner and returns what it writes.

@@ -1,8 +1,8 @@
 package aggregate
 
 import (
-	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/rowhash"
 )
 

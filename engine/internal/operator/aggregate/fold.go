@@ -4,11 +4,11 @@ import (
 	"reflect"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/exec/hashtable"
-	"fletch/engine/internal/clone"
-	"fletch/engine/internal/layout"
+	"fletch/engine/internal/hashtable"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/clone"
+	"fletch/internal/data/layout"
 	"fletch/internal/data/rowhash"
 )
 

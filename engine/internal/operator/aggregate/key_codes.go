@@ -5,11 +5,11 @@ import (
 	"strings"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/exec/hashtable"
-	"fletch/engine/internal/layout"
+	"fletch/engine/internal/hashtable"
 	"fletch/engine/internal/operator/keyed"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/layout"
 )
 
 // keyCodes remembers the places of keys in a combiner's table, if each field of the key has few values: integers in a small range, or strings

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/exec/hashtable"
-	"fletch/engine/internal/layout"
+	"fletch/engine/internal/hashtable"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/layout"
 	"fletch/internal/data/zone"
 )
 

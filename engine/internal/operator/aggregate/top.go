@@ -7,10 +7,10 @@ import (
 	"strings"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/exec/hashtable"
-	"fletch/engine/internal/layout"
+	"fletch/engine/internal/hashtable"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/layout"
 )
 
 // If a TopN takes the results, the keys are not sorted. One pass finds those that it would keep, and only these are fed to it.

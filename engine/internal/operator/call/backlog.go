@@ -6,9 +6,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/spill"
+	"fletch/internal/data/batch"
 )
 
 // backlog is a queue of records that are all added before the first one is taken. What does not fit into the task's share goes to disk.

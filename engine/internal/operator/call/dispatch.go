@@ -13,10 +13,10 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/engine/exec"
-	"fletch/engine/internal/layout"
 	"fletch/fault"
 	"fletch/internal/coord/backoff"
 	"fletch/internal/coord/ratelimit"
+	"fletch/internal/data/layout"
 )
 
 const (

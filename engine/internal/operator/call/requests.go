@@ -12,8 +12,8 @@ import (
 	"strings"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/zone"
 )
 

@@ -11,12 +11,12 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/batch"
-	"fletch/engine/batch/gather"
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/group"
 	"fletch/engine/internal/operator/keyed"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/gather"
 )
 
 // savedHead is the beginning of a record of savedType.

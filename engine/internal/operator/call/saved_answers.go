@@ -6,8 +6,8 @@ import (
 	"time"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/internal/operator/group"
+	"fletch/internal/data/batch"
 )
 
 // savedAnswers holds the saved results of one key, for the requests with that key. Those with a zoneSuffix follow in

@@ -9,9 +9,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/internal/layout"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/layout"
 )
 
 const (

@@ -6,11 +6,11 @@ import (
 	"reflect"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/internal/clone"
-	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/aggregate"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/clone"
+	"fletch/internal/data/layout"
 )
 
 // A task folds the values of a key that it has, and the results of several tasks are merged. So the result must not depend on how values

@@ -4,10 +4,10 @@ import (
 	"iter"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/optest"
+	"fletch/internal/data/batch"
 )
 
 // CoGroupOf groups one or two sources, and calls f with each key.

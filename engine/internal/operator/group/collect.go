@@ -6,10 +6,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
-	"fletch/engine/exec/mergesort"
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/spill"
+	"fletch/internal/data/mergesort"
 )
 
 // groupCollector collects the records of one input and returns them by key. It keeps them in a groupTable while the task's share

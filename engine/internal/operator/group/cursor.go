@@ -5,9 +5,9 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/engine/exec/hashtable"
-	"fletch/engine/exec/mergesort"
+	"fletch/engine/internal/hashtable"
 	"fletch/engine/internal/operator/held"
+	"fletch/internal/data/mergesort"
 )
 
 // groupCursor walks groups of records in the order of their keys. Its methods unwind the run if they fail.

@@ -4,9 +4,9 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/keyed"
+	"fletch/internal/data/layout"
 )
 
 // Grouper makes what calls a function with a key and its values in each input. The function passes its results to a feed.

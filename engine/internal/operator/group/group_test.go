@@ -12,13 +12,13 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"pgregory.net/rapid"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/optest"
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/data/batch"
+	"fletch/internal/diag/faulttest"
 	_ "fletch/test/seed" // seeds rapid
 )
 

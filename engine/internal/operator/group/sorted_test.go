@@ -10,11 +10,11 @@ import (
 
 	"pgregory.net/rapid"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/optest"
+	"fletch/internal/data/batch"
 )
 
 // groupSortedAll is groupAll with values in the order of their lengths. It stops after the given number of groups.

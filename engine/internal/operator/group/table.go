@@ -7,14 +7,14 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/exec/hashtable"
-	"fletch/engine/exec/mergesort"
-	"fletch/engine/internal/layout"
+	"fletch/engine/internal/hashtable"
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/keyed"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/data/layout"
+	"fletch/internal/data/mergesort"
 )
 
 // groupTable holds records in memory, and knows which of them belong to each key. Its owner takes the memory.

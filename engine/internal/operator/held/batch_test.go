@@ -8,9 +8,9 @@ import (
 	"unsafe"
 	"weak"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
+	"fletch/internal/data/batch"
 )
 
 // The garbage collector does not scan pooled records, so their batch must keep their strings, however deep these are.

@@ -6,9 +6,9 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/engine/exec/mergesort"
-	"fletch/engine/internal/layout"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/data/layout"
+	"fletch/internal/data/mergesort"
 )
 
 // longTail is the length from which it pays to leave out tails. Rows whose prefixes differ early need none.

@@ -10,13 +10,13 @@ import (
 	"testing"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/group"
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/optest"
 	"fletch/engine/internal/operator/sorting"
+	"fletch/internal/data/batch"
 	"fletch/test/seed"
 )
 

@@ -9,10 +9,10 @@ import (
 	"time"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/exec/mergesort"
 	"fletch/engine/internal/operator/optest"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/mergesort"
 	"fletch/test/seed"
 )
 

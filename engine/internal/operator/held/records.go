@@ -10,11 +10,11 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/exec/mergesort"
-	"fletch/engine/internal/layout"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/data/layout"
+	"fletch/internal/data/mergesort"
 )
 
 // Records holds batches. A batch is added in steps: Add, and then Keep and AddKeys for its rows in their order.

@@ -4,9 +4,9 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
+	"fletch/internal/data/batch"
 	"fletch/internal/sys/machine"
 )
 

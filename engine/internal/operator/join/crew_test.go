@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"fletch/engine/budget"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
+	"fletch/internal/data/budget"
 )
 
 // TestCrewBuildsTable holds four attempts at each step until each has a part of it. In some cases one of them then fails, and the others

@@ -5,9 +5,9 @@ import (
 	"reflect"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/keyed"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/keyset"
 )
 

@@ -5,8 +5,8 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/keyed"
+	"fletch/internal/data/layout"
 	"fletch/internal/plan"
 )
 

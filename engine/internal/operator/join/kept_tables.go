@@ -4,7 +4,7 @@ import (
 	"sync"
 	"unique"
 
-	"fletch/engine/budget"
+	"fletch/internal/data/budget"
 )
 
 // idleRounds is for how many rounds a table stays without being used. Its task may have moved to another worker, or

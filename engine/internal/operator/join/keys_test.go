@@ -12,10 +12,10 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/optest"
+	"fletch/internal/data/batch"
 )
 
 // item has a key of each kind. All follow from one number.

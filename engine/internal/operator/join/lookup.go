@@ -5,10 +5,10 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/spill"
+	"fletch/internal/data/batch"
 	"fletch/internal/diag/joinrows"
 )
 

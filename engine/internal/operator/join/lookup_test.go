@@ -12,10 +12,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"pgregory.net/rapid"
 
-	"fletch/engine/batch"
-	"fletch/engine/budget"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/budget"
 )
 
 // lookupKinds are the joins that can look up the right input, and those that can look up the left one.

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"testing"
 
-	"fletch/engine/budget"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
+	"fletch/internal/data/budget"
 	"fletch/test/seed"
 )
 

@@ -4,10 +4,10 @@ import (
 	"testing"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/optest"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/keyset"
 	"fletch/internal/diag/joinrows"
 )

@@ -3,11 +3,11 @@ package join
 import (
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/exec/hashtable"
-	"fletch/engine/internal/layout"
+	"fletch/engine/internal/hashtable"
 	"fletch/engine/internal/operator/keyed"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/layout"
 )
 
 // prober joins records that stream with the table of the other input.

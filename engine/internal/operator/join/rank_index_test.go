@@ -9,10 +9,10 @@ import (
 
 	"pgregory.net/rapid"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/optest"
+	"fletch/internal/data/batch"
 )
 
 // TestRankIndex compares with a search in the sorted keys, for ranges at the borders of int64 and of the index's words.

@@ -3,9 +3,9 @@ package join
 import (
 	"slices"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/keyed"
+	"fletch/internal/data/batch"
 )
 
 // Scatter returns the stream that writes one input of the join to its exchange. If the plan says so, it drops most records whose keys are

@@ -4,7 +4,7 @@ import (
 	"reflect"
 
 	"fletch/engine/exec"
-	"fletch/engine/internal/layout"
+	"fletch/internal/data/layout"
 )
 
 // find fills numbers and hits, and returns how many records have a match.

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"sync"
 
-	"fletch/engine/budget"
 	"fletch/engine/exec"
+	"fletch/internal/data/budget"
 )
 
 // maxCrew limits how many attempts build one table together. On a cluster, each range of the side input costs a request to each worker.

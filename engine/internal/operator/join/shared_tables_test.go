@@ -11,10 +11,10 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/batch"
-	"fletch/engine/budget"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/budget"
 )
 
 // lookupTogether runs attempts that join at the same time and share their tables. It returns their errors, and checks the results

@@ -5,12 +5,12 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/exec/hashtable"
-	"fletch/engine/internal/layout"
+	"fletch/engine/internal/hashtable"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/spill"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/layout"
 )
 
 const (

@@ -7,11 +7,11 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/exec/hashtable"
-	"fletch/engine/internal/layout"
+	"fletch/engine/internal/hashtable"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/keyset"
+	"fletch/internal/data/layout"
 )
 
 // joinTable is the build side of a join. The rows with one key are a group. Once it is made, several attempts may read it at a time.

@@ -7,10 +7,10 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/exec/hashtable"
+	"fletch/engine/internal/hashtable"
 	"fletch/engine/internal/operator/keyed"
+	"fletch/internal/data/batch"
 )
 
 // crewRows is the number of rows from which it pays to wake a crew.

@@ -3,9 +3,9 @@ package keyed
 import (
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/internal/layout"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/layout"
 )
 
 // EntryCache remembers a number for each long string of the source's dictionary, such as its place in a table, so that it is hashed and compared

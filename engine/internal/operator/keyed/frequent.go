@@ -5,8 +5,8 @@ import (
 	"reflect"
 	"strings"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/internal/data/batch"
 	"fletch/internal/plan"
 )
 

@@ -3,8 +3,8 @@ package keyed
 import (
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/internal/data/batch"
 )
 
 // Keyer normalises the keys of a Side for one goroutine.

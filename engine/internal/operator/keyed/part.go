@@ -5,8 +5,8 @@ import (
 	"slices"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/internal/data/batch"
 	"fletch/internal/data/keyset"
 )
 

@@ -3,8 +3,8 @@ package keyed
 import (
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/internal/data/batch"
 )
 
 // Scatter returns the stream that sends records to the partitions of their keys' hashes, without combining them.

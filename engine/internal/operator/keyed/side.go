@@ -4,9 +4,9 @@ import (
 	"reflect"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/internal/layout"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/layout"
 )
 
 // Side is an input of a join or of a grouping: records of which some fields are the key.

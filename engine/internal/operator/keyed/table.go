@@ -4,9 +4,9 @@ import (
 	"encoding/binary"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/exec/hashtable"
+	"fletch/engine/internal/hashtable"
+	"fletch/internal/data/batch"
 )
 
 // AwaitReserve waits until a table has room for keys. The next call of Reserve returns true.

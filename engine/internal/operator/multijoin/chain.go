@@ -3,11 +3,11 @@ package multijoin
 import (
 	"slices"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/operator/join"
 	"fletch/engine/internal/operator/keyed"
+	"fletch/internal/data/batch"
 	"fletch/internal/plan"
 )
 

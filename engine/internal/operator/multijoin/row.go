@@ -9,7 +9,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/field"
-	"fletch/engine/internal/layout"
+	"fletch/internal/data/layout"
 )
 
 // row is the type of the records that some joined inputs make.

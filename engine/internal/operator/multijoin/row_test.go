@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine/exec"
-	"fletch/engine/internal/layout"
+	"fletch/internal/data/layout"
 	_ "fletch/test/seed"
 )
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/keyed"
+	"fletch/internal/data/batch"
 )
 
 // Operators take records by their addresses. These adapters let tests use Go types, as package engine does for jobs.

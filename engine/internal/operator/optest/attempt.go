@@ -10,9 +10,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"golang.org/x/sync/errgroup"
 
-	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/engine/exec"
+	"fletch/internal/data/budget"
 	"fletch/internal/plan"
 )
 

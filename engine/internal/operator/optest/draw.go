@@ -10,7 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"fletch/engine/batch"
+	"fletch/internal/data/batch"
 )
 
 // Keys makes the keys of a type for these tests, each from a number.

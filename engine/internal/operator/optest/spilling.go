@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/fault/faulttest"
+	"fletch/internal/data/batch"
+	"fletch/internal/diag/faulttest"
 )
 
 // CheckSpills checks a keyed operator whose records do not fit into a share of the given size, while its spill fails in several ways. Run

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/exec/hashtable"
+	"fletch/engine/internal/hashtable"
+	"fletch/internal/data/batch"
 )
 
 // CheckWork counts the work of operators that hold data, for the shapes of input that make bench RUN=sweep times. An operator whose work

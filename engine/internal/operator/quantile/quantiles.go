@@ -7,10 +7,10 @@ import (
 	"slices"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/group"
 	"fletch/engine/internal/operator/spill"
+	"fletch/internal/data/batch"
 )
 
 // quantiles computes exact quantiles of groups of floats. It selects them in memory if the task's share has room for a group, and otherwise

@@ -11,11 +11,11 @@ import (
 
 	"pgregory.net/rapid"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/group"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/optest"
+	"fletch/internal/data/batch"
 	_ "fletch/test/seed" // seeds rapid
 )
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch/gather"
 	"fletch/engine/exec"
+	"fletch/internal/data/gather"
 )
 
 // Count is what some tasks have written to one partition.

@@ -10,9 +10,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
-	"fletch/engine/batch/decimal"
 	"fletch/engine/exec"
-	"fletch/engine/plan/where"
+	"fletch/internal/data/decimal"
+	"fletch/internal/plan/where"
 )
 
 // cutoff is a value of the first field of an order that n records reach. No record beyond it is among the first n, so a source may skip it.

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
+	"fletch/internal/data/batch"
 )
 
 // TestSharedCutoff has tasks that reach three records only together. A second attempt adds none.

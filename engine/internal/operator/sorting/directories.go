@@ -10,10 +10,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/spill"
 	"fletch/fault"
+	"fletch/internal/data/batch"
 	"fletch/internal/plan"
 )
 

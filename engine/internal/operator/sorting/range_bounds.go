@@ -8,8 +8,8 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/engine/exec/mergesort"
 	"fletch/engine/internal/operator/held"
+	"fletch/internal/data/mergesort"
 )
 
 // Bound is where a partition begins: at the first record that is not less than it.

@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/internal/data/batch"
 	"fletch/internal/plan"
 )
 

@@ -4,9 +4,9 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/engine/exec/mergesort"
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/spill"
+	"fletch/internal/data/mergesort"
 )
 
 // Sort feeds the records of src to a stream in the order of their keys. Records with equal keys keep the order of the input. They are

@@ -7,12 +7,12 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/exec/mergesort"
-	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/spill"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/layout"
+	"fletch/internal/data/mergesort"
 )
 
 // sorter sorts the rows of batches. It keeps the batches as they come and sorts only the numbers of their rows: in chunks, each

@@ -11,9 +11,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"pgregory.net/rapid"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
+	"fletch/internal/data/batch"
 )
 
 func topOf(n int, key exec.SortKey) *exec.Top { return &exec.Top{N: n, Keys: []exec.SortKey{key}} }

@@ -5,9 +5,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
-	"fletch/engine/batch/gather"
 	"fletch/engine/exec"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/gather"
 )
 
 // Buckets holds batches whose rows have each been assigned to a numbered bucket, and returns the rows of one bucket at a time. Rows

@@ -6,9 +6,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
-	"fletch/engine/internal/layout"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/layout"
 )
 
 // Cursor is the cursor over a spilled run. It decodes a few rows at a time.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/internal/data/batch"
 )
 
 // List is the part of runs that works on whole runs.

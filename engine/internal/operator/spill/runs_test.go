@@ -15,11 +15,11 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"pgregory.net/rapid"
 
-	"fletch/engine/batch"
-	"fletch/engine/budget"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
 	"fletch/fault"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/budget"
 	_ "fletch/test/seed" // seeds rapid
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/budget"
 	"fletch/engine/coro"
+	"fletch/internal/data/budget"
 	"fletch/internal/plan"
 )
 

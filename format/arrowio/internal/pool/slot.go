@@ -8,9 +8,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
-	"fletch/engine/batch/gather"
 	"fletch/format/internal/arrowconv"
+	"fletch/internal/data/batch"
+	"fletch/internal/data/gather"
 )
 
 // maxUnproven is on how many records a program may crash before the pool's first answer. It is then taken to be broken.

@@ -21,10 +21,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
-	"fletch/engine/budget"
 	"fletch/engine/exec"
 	"fletch/format/internal/arrowconv"
 	"fletch/format/internal/form"
+	"fletch/internal/data/budget"
 	"fletch/internal/plan"
 )
 

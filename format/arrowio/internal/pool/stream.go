@@ -11,10 +11,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/batch"
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/fault"
+	"fletch/internal/data/batch"
 )
 
 const (

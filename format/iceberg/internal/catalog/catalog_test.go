@@ -17,8 +17,8 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/fault"
-	"fletch/fault/faulttest"
 	"fletch/internal/auth/catalogcreds"
+	"fletch/internal/diag/faulttest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

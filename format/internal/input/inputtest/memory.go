@@ -5,8 +5,8 @@ import (
 	"math"
 	"sync"
 
-	"fletch/engine/budget"
 	"fletch/format/internal/input"
+	"fletch/internal/data/budget"
 )
 
 // Memory grants up to Limit bytes.

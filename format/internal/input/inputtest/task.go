@@ -5,9 +5,9 @@ import (
 	"errors"
 	"testing"
 
-	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/engine/exec"
+	"fletch/internal/data/budget"
 )
 
 // InTask runs f like an attempt: on a coroutine, with I/O goroutines.

@@ -1,2 +1,0 @@
-// Package cookbook holds the recipes of docs/cookbook.md, as examples that go test runs. This package is not an API.
-package cookbook
