@@ -126,7 +126,10 @@ linters:
         source: defer .*\.Close\(\)
       - linters: [forbidigo]
         text: use internal/sys/vfs
-        path-except: ^(storage/[^/]+$|internal/(commit|files|coord/lease|submit/rerun)/|format/internal/table(sink)?/)
+        path-except: ^(internal/(commit|files|coord/lease|submit/rerun)/|format/internal/table(sink)?/)
+      - linters: [forbidigo]
+        text: use internal/sys/vfs
+        path: ^internal/files/(object|storagetest)/
       - linters: [forbidigo]
         text: time arrives as an argument
         path-except: ^(master/(state|schedule|lead)|internal/(control/planlog|coord/outcome)|test/sim)/

@@ -164,7 +164,7 @@ test-purego: ## Run random jobs without assembly and tricks, with checkptr; comp
 	diff "$$digests/ordinary" "$$digests/purego"
 
 # What users can build for macOS.
-PORTABLE = ./cmd/fletch ./client ./local ./engine/... ./format/... ./storage/... ./connector/... ./examples/...
+PORTABLE = ./cmd/fletch ./client ./local ./engine/... ./format/... ./storage/... ./internal/files/... ./connector/... ./examples/...
 
 # The tag is in GOFLAGS, so that it also applies to the programs and jobs that the tests build.
 POSIX = GOFLAGS="$$GOFLAGS -tags=fletch_posix" $(TEST) -exec=$(CURDIR)/test/without-proc.sh
@@ -174,7 +174,8 @@ NEED_PROC = '^Test(OutputIsSyncedStepByStep|LocalOutputIsSynced|LesserFileSystem
 
 test-posix: ## Compile for macOS, and test the code that it runs on Linux, without /proc; needs namespaces
 	GOOS=darwin GOARCH=arm64 CGO_ENABLED=0 $(GO) build $(PORTABLE)
-	$(POSIX) -short -skip=$(NEED_PROC) ./internal/sys/platform ./internal/sys/vfs/... ./internal/coord/lease ./storage
+	$(POSIX) -short -skip=$(NEED_PROC) ./internal/sys/platform ./internal/sys/vfs/... ./internal/coord/lease \
+		$(addprefix ./internal/files/,localfs tempdir provider pathname dirmerge publish listing jobinput)
 	$(POSIX) -run='^TestTutorial$$|^TestScripts$$/^(kill|run|signal|pipes|look)$$' ./test/cli/manual ./test/cli/running ./test/cli
 
 test-debug: ## Run the short tests of the main module with coverage, and without optimizations, as for a debugger

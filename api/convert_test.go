@@ -175,7 +175,7 @@ func mend(v any) {
 	switch v := v.(type) {
 	case *plan.Graph: // earlier versions have no roles
 		v.PlanVersion = max(v.PlanVersion, 2)
-	case *plan.Location: // only the steps set these, for package storage
+	case *plan.Location: // only the steps set these, for package publish
 		v.Update, v.Lease, v.Inputs = nil, 0, ""
 		v.OtherOutputs = nil
 	case *plan.Stage:

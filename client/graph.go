@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"fletch/api"
+	"fletch/internal/files/pathname"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // saveEvery is the most rounds of a loop that a lost worker costs.
@@ -43,7 +43,7 @@ func (s *Submission) graph() (_ *plan.Graph, warnings []string, err error) {
 		if g.HasCheckpoints() || s.Checkpoints != "" {
 			g.Checkpoints.Resume, g.Checkpoints.Keep = s.Resume || s.RunID != "" && g.HasCheckpoints(), s.KeepCheckpoints
 		}
-		g.Checkpoints.Dir, err = storage.AbsoluteDirectory(dir)
+		g.Checkpoints.Dir, err = pathname.AbsoluteDirectory(dir)
 	case g.HasCheckpoints():
 		err = errors.New("the job has no output directory beside which it could keep its checkpoints: " + advice)
 	default:
@@ -72,12 +72,12 @@ func (s *Submission) run(g *plan.Graph) (r *plan.RunSpec, err error) {
 	}
 	if g.Run != nil && g.Run.TimesDir != "" {
 		r.Backdated = g.Run.Backdated
-		if r.TimesDir, err = storage.AbsoluteDirectory(g.Run.TimesDir); err != nil {
+		if r.TimesDir, err = pathname.AbsoluteDirectory(g.Run.TimesDir); err != nil {
 			return nil, err
 		}
 	}
 	if dir := cmp.Or(s.Checkpoints, g.DefaultCheckpoints()); dir != "" {
-		r.Dir, err = storage.AbsoluteDirectory(dir)
+		r.Dir, err = pathname.AbsoluteDirectory(dir)
 	}
 	return r, err
 }

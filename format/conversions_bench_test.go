@@ -11,8 +11,8 @@ import (
 	"fletch/format/arrowio"
 	"fletch/format/parquetio"
 	"fletch/internal/data/batch"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/probe"
-	"fletch/storage/storagetest"
 )
 
 // conversion measures how fast both readers turn a column of S into a column of D. Most values are distinct, so Parquet has no dictionary.

@@ -18,9 +18,9 @@ import (
 	"fletch/format/arrowio"
 	"fletch/format/parquetio"
 	"fletch/internal/data/batch"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
 	"fletch/internal/probe"
-	"fletch/storage/storagetest"
 )
 
 // tableRows is the number of rows that testdata/generate.py writes.

@@ -24,9 +24,9 @@ import (
 	"fletch/format/sink"
 	"fletch/format/source"
 	"fletch/format/textio"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/objecttest"
 	"fletch/local"
-	"fletch/storage/object"
-	"fletch/storage/object/objecttest"
 )
 
 // named has the name first, so that the other fields' columns move.

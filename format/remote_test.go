@@ -17,8 +17,8 @@ import (
 	"fletch/format/jsonio"
 	"fletch/format/parquetio"
 	"fletch/format/textio"
+	"fletch/internal/files/object/objecttest"
 	"fletch/local"
-	"fletch/storage/object/objecttest"
 )
 
 type (

@@ -16,11 +16,11 @@ import (
 	"fletch/internal/auth/mask"
 	"fletch/internal/coord/ratelimit"
 	"fletch/internal/data/budget"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
 	"fletch/master/schedule"
 	"fletch/master/state"
 	"fletch/shuffle"
-	"fletch/storage"
 	"fletch/worker/attempt"
 )
 
@@ -32,7 +32,7 @@ type ended struct {
 }
 
 // newAttempts returns what the job's attempts share. On a cluster, each executor makes the same.
-func (p *prepared) newAttempts(tempDir string, blocks *shuffle.Store, outputs map[int]storage.Output) *attempt.Job {
+func (p *prepared) newAttempts(tempDir string, blocks *shuffle.Store, outputs map[int]publish.Output) *attempt.Job {
 	capacity := p.config.capacity()
 	return &attempt.Job{
 		Program:      p.job.Program().Reordered(p.stages),

@@ -15,10 +15,10 @@ import (
 	"fletch/engine"
 	"fletch/internal/data/batch"
 	"fletch/internal/data/frame"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
 	"fletch/internal/submit/rerun"
 	"fletch/internal/text/terminal"
-	"fletch/storage"
 )
 
 // Collect computes a dataset in this process, with the default configuration. It returns the records in the order of
@@ -56,7 +56,7 @@ func CollectWith[T any](ctx context.Context, in engine.Dataset[T], config Config
 	for _, text := range logged.Add(done.Warnings...) {
 		cmp.Or(config.Log, slog.Default()).Warn(terminal.Line(text))
 	}
-	parts, ok := storage.MemParts(path)
+	parts, ok := publish.MemParts(path)
 	if !ok {
 		return nil, errors.New("collect: the result is gone")
 	}

@@ -13,13 +13,13 @@ import (
 	"time"
 
 	"fletch/internal/auth/mask"
+	"fletch/internal/files/tempdir"
 	"fletch/internal/plan"
 	"fletch/internal/render"
 	"fletch/internal/submit/rerun"
 	"fletch/internal/sys/machine"
 	"fletch/internal/text/terminal"
 	"fletch/internal/text/units"
-	"fletch/storage"
 )
 
 // Config says how jobs run. A zero field takes its default.
@@ -297,7 +297,7 @@ func (c Config) withDefaults() (Config, error) {
 		c.MemoryBytes, c.defaultMemory = machine.DefaultMemory(), true
 	}
 	if c.TempDir == "" {
-		c.TempDir = storage.SystemTemp()
+		c.TempDir = tempdir.System()
 	}
 	if c.warned == nil {
 		c.warned = new(rerun.Warnings)

@@ -30,11 +30,11 @@ import (
 	"fletch/format/sink"
 	input "fletch/format/source"
 	"fletch/format/textio"
+	"fletch/internal/files/provider"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
 	"fletch/local"
 	"fletch/report"
-	"fletch/storage"
-	"fletch/storage/storagetest"
 	"fletch/test/seed"
 )
 
@@ -266,11 +266,11 @@ func TestDamagedHeaderOfTheLastMember(t *testing.T) {
 // brokenOff is a store with one file, whose connection ends early with the error that a decoder has for truncation.
 type brokenOff struct{ *strings.Reader }
 
-func (b brokenOff) List(_ context.Context, name string) ([]storage.Info, error) {
-	return []storage.Info{{Name: name, Size: b.Size()}}, nil
+func (b brokenOff) List(_ context.Context, name string) ([]provider.Info, error) {
+	return []provider.Info{{Name: name, Size: b.Size()}}, nil
 }
-func (b brokenOff) Open(context.Context, string) (storage.File, error) { return b, nil }
-func (brokenOff) Close() error                                         { return nil }
+func (b brokenOff) Open(context.Context, string) (provider.File, error) { return b, nil }
+func (brokenOff) Close() error                                          { return nil }
 
 func (b brokenOff) ReadAt(p []byte, at int64) (int, error) {
 	if at > 0 {
@@ -280,7 +280,7 @@ func (b brokenOff) ReadAt(p []byte, at int64) (int, error) {
 }
 
 func init() {
-	storage.Register("brokenoff", brokenOff{strings.NewReader(gzipStored(strings.Repeat("word\n", 60_000)))})
+	provider.Register("brokenoff", brokenOff{strings.NewReader(gzipStored(strings.Repeat("word\n", 60_000)))})
 }
 
 func TestWhatIsNoDamage(t *testing.T) {

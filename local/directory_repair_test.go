@@ -13,11 +13,13 @@ import (
 	"fletch/format/jsonio"
 	"fletch/format/sink"
 	option "fletch/format/source"
+	"fletch/internal/files/listing"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/objecttest"
+	"fletch/internal/files/provider"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
 	"fletch/local"
-	"fletch/storage"
-	"fletch/storage/object"
-	"fletch/storage/object/objecttest"
 )
 
 func init() {
@@ -48,7 +50,7 @@ func repairDirectory(t *testing.T, out string, options ...sink.Option) {
 		if result, err := local.Run(t.Context(), job(), config); err != nil || len(result.Warnings) > 0 {
 			t.Fatalf("run %s: %v, with the warnings %q", config.RunID, err, result.Warnings)
 		}
-		got, lines := textBelow(t, out), textBelow(t, storage.QuarantineOf(out))
+		got, lines := textBelow(t, out), textBelow(t, publish.QuarantineOf(out))
 		for _, n := range []string{"1", "2", "3"} {
 			if strings.Count(got, n) != strings.Count(rows, n) || strings.Count(lines, "\n") != quarantined {
 				t.Fatalf("after run %s, the output has %q and the quarantine %q", config.RunID, got, lines)
@@ -62,7 +64,7 @@ func repairDirectory(t *testing.T, out string, options ...sink.Option) {
 	write(t, in+"/a.jsonl", "{\"N\":1}\n{\"N\":3}\n")
 	run(local.Config{RunID: "a", Redo: true}, "1 2 3", 1)
 
-	if err := storage.Stage("lost-1", plan.Location{Path: out, Mode: plan.Append}); err != nil {
+	if err := publish.Stage("lost-1", plan.Location{Path: out, Mode: plan.Append}); err != nil {
 		t.Fatal(err)
 	}
 	_, err := local.Run(t.Context(), job(), local.Config{RunID: "c", Rebuild: true})
@@ -82,14 +84,14 @@ func repairDirectory(t *testing.T, out string, options ...sink.Option) {
 // textBelow returns the contents of the files that a job would read at a path.
 func textBelow(t *testing.T, path string) string {
 	t.Helper()
-	splits, _, err := storage.Find(t.Context(), []string{path})
+	splits, _, err := listing.Find(t.Context(), []string{path})
 	if err != nil {
 		t.Fatal(err)
 	}
 	var text strings.Builder
 	for _, s := range splits {
 		for _, r := range s.Files {
-			f := must(storage.OpenRange(t.Context(), r))
+			f := must(provider.OpenRange(t.Context(), r))
 			t.Cleanup(func() { f.Close() })
 			must(io.Copy(&text, io.NewSectionReader(f, r.Offset, r.Length)))
 		}

@@ -13,8 +13,8 @@ import (
 	"fletch/engine"
 	"fletch/format/fileio"
 	"fletch/format/textio"
+	"fletch/internal/files/storagetest"
 	"fletch/report"
-	"fletch/storage/storagetest"
 )
 
 // Each job stops in the middle of a compressed file until its progress says so.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"sync"
 
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // fetchFooters starts to fetch the footer of the first file of each source that is read in blocks from an object store. The store keeps
@@ -24,7 +24,7 @@ func fetchFooters(ctx context.Context, stages []plan.Stage, splits map[int][]pla
 		if in := source[0].Files[0]; in.Blocks && in.Size > 0 && !strings.HasPrefix(in.Path, "http") {
 			in.Length = 0 // the rest belongs to other readers
 			requests.Go(func() {
-				if f, err := storage.OpenRange(ctx, in); err == nil {
+				if f, err := provider.OpenRange(ctx, in); err == nil {
 					f.ReadAt(make([]byte, 1), in.Size-1) //nolint:errcheck // a task that reads the file reports the error
 					f.Close()                            //nolint:errcheck // likewise
 				}

@@ -7,20 +7,20 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"fletch/internal/files/object/objecttest"
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
-	"fletch/storage"
-	"fletch/storage/object/objecttest"
 )
 
 // webServer is a provider that is remote, but no store.
 type webServer struct {
-	storage.Versioned
+	provider.Versioned
 	opened atomic.Int32
 }
 
 var webServers atomic.Int32
 
-func (w *webServer) OpenRange(context.Context, plan.FileRange) (storage.File, error) {
+func (w *webServer) OpenRange(context.Context, plan.FileRange) (provider.File, error) {
 	w.opened.Add(1)
 	return nil, context.Canceled
 }
@@ -29,7 +29,7 @@ func (w *webServer) OpenRange(context.Context, plan.FileRange) (storage.File, er
 func TestFootersAreFetchedFromStores(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d, web, scheme := objecttest.NewDistant(t), new(webServer), fmt.Sprint("http", webServers.Add(1))
-		storage.Register(scheme, web)
+		provider.Register(scheme, web)
 		splits := map[int][]plan.Split{}
 		for i, path := range []string{d.Root + "x", scheme + "://server/x", d.Root + "first"} {
 			splits[i] = []plan.Split{{Files: []plan.FileRange{{Path: path, Length: 100, Size: 100, Blocks: true, Stamp: " 1"}}}}

@@ -23,6 +23,7 @@ import (
 	"fletch/fault"
 	"fletch/internal/auth/mask"
 	"fletch/internal/diag/failpoint"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
 	"fletch/internal/plan/planner"
 	"fletch/internal/render"
@@ -31,7 +32,6 @@ import (
 	"fletch/internal/sys/platform"
 	"fletch/internal/text/terminal"
 	"fletch/report"
-	"fletch/storage"
 )
 
 // The exit codes of Main.
@@ -165,7 +165,7 @@ func hasOtherCause(err error) bool {
 	if inner := errors.Unwrap(err); inner != nil {
 		return hasOtherCause(inner)
 	}
-	return !errors.Is(err, unix.EPIPE) && !errors.Is(err, storage.ErrPublished)
+	return !errors.Is(err, unix.EPIPE) && !errors.Is(err, publish.ErrPublished)
 }
 
 // reserveForRecords is reserveStdout for a job that writes to the output -.

@@ -16,11 +16,11 @@ import (
 	"fletch/internal/coord/jobid"
 	"fletch/internal/coord/lease"
 	"fletch/internal/coord/outcome"
+	"fletch/internal/files/pathname"
 	"fletch/internal/plan"
 	"fletch/internal/submit/rerun"
 	"fletch/master/state"
 	"fletch/report"
-	"fletch/storage"
 )
 
 // prepared is a job that is planned as far as its graph and inputs allow. No output is open yet.
@@ -191,7 +191,7 @@ func (p *prepared) describe() (err error) {
 // configure puts the settings into the graph.
 func (p *prepared) configure() (err error) {
 	c, g := &p.config, p.graph
-	if err := storage.AbsoluteOutputs(g); err != nil {
+	if err := pathname.AbsoluteOutputs(g); err != nil {
 		return err
 	}
 	if c.Overwrite || c.Redo && !p.try.Finishes {
@@ -214,7 +214,7 @@ func (p *prepared) configure() (err error) {
 		Rebuild:   c.Rebuild,
 	}
 	if c.Checkpoints != "" {
-		if g.Run.Dir, err = storage.AbsoluteDirectory(c.Checkpoints); err != nil {
+		if g.Run.Dir, err = pathname.AbsoluteDirectory(c.Checkpoints); err != nil {
 			return err
 		}
 	}

@@ -13,9 +13,9 @@ import (
 	"fletch/format/sink"
 	option "fletch/format/source"
 	"fletch/format/textio"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/objecttest"
 	"fletch/local"
-	"fletch/storage/object"
-	"fletch/storage/object/objecttest"
 )
 
 // racedBucket has the output of the job upstream.

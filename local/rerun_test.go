@@ -25,10 +25,10 @@ import (
 	"fletch/format/textio"
 	"fletch/internal/control/planlog"
 	"fletch/internal/data/budget"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
 	"fletch/master/state"
 	"fletch/shuffle"
-	"fletch/storage"
 	"fletch/worker/attempt"
 )
 
@@ -179,12 +179,12 @@ func newLossy(t *testing.T, job *engine.Job, partitions int) *lossy {
 		t.Fatal(err)
 	}
 	l.attempts = &attempt.Job{
-		Program: job.Program(), Stages: o.Job.Executed(), Shuffle: store, Memory: memory.NewGoAllocator(), Outputs: map[int]storage.Output{},
+		Program: job.Program(), Stages: o.Job.Executed(), Shuffle: store, Memory: memory.NewGoAllocator(), Outputs: map[int]publish.Output{},
 		TempDir: temp, MaxLineBytes: 1 << 20, MaxFailed: 5,
 	}
 	for _, n := range graph.Nodes {
 		if n.Kind == plan.Sink {
-			if l.attempts.Outputs[n.ID], err = storage.NewOutput("rerun", *n.Sink); err != nil {
+			if l.attempts.Outputs[n.ID], err = publish.NewOutput("rerun", *n.Sink); err != nil {
 				t.Fatal(err)
 			}
 		}

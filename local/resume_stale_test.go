@@ -19,9 +19,9 @@ import (
 	"fletch/engine"
 	"fletch/format/csvio"
 	"fletch/format/textio"
+	"fletch/internal/files/provider"
 	"fletch/local"
 	"fletch/report"
-	"fletch/storage"
 	_ "fletch/storage/https"
 )
 
@@ -84,7 +84,7 @@ func TestStaleRecords(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, either("old", "new")) }))
 	defer server.Close()
 	files := unversioned{}
-	storage.Register("unversioned", files)
+	provider.Register("unversioned", files)
 	type lines = engine.Dataset[string]
 	stored := func(in lines) lines { return failUnless(engine.Checkpoint(in, "c", ""), resumed) }
 	order := func() engine.Order[string] {
@@ -146,14 +146,14 @@ type textFile struct{ *strings.Reader }
 
 func (textFile) Close() error { return nil }
 
-func (p unversioned) List(context.Context, string) (all []storage.Info, _ error) {
+func (p unversioned) List(context.Context, string) (all []provider.Info, _ error) {
 	for _, name := range slices.Sorted(maps.Keys(p)) {
-		all = append(all, storage.Info{Name: name, Size: int64(len(p[name]))})
+		all = append(all, provider.Info{Name: name, Size: int64(len(p[name]))})
 	}
 	return all, nil
 }
 
-func (p unversioned) Open(_ context.Context, name string) (storage.File, error) {
+func (p unversioned) Open(_ context.Context, name string) (provider.File, error) {
 	return textFile{strings.NewReader(p[name])}, nil
 }
 

@@ -10,7 +10,9 @@ import (
 
 	"fletch/engine"
 	"fletch/internal/auth/mask"
-	"fletch/storage"
+	"fletch/internal/files/pathname"
+	"fletch/internal/files/publish"
+	"fletch/internal/files/tempdir"
 )
 
 // StatusEnv names the variable that holds the number of a file descriptor. Main writes to it what the parent process needs to know if this
@@ -71,9 +73,9 @@ func ParseStatus(text string) Status {
 // Sweep removes what dead processes have left behind: intermediate data, and parts of outputs that were not published.
 // Data of running processes stays.
 func Sweep(config Config, outputs []string) {
-	storage.SweepTemp(config.TempDir)
+	tempdir.SweepAll(config.TempDir)
 	for _, path := range outputs {
-		storage.SweepOutput(path)
+		publish.SweepOutput(path)
 	}
 }
 
@@ -110,7 +112,7 @@ func inherit(fd int, name string) *os.File {
 
 func (s status) outputs(job *engine.Job) {
 	graph, err := job.Graph()
-	if s.file == nil || err != nil || storage.AbsoluteOutputs(graph) != nil {
+	if s.file == nil || err != nil || pathname.AbsoluteOutputs(graph) != nil {
 		return // the error is reported when the job runs
 	}
 	if graph.OnlyNew() {

@@ -14,8 +14,9 @@ import (
 	"fletch/fault"
 	"fletch/internal/commit/steps"
 	"fletch/internal/coord/outcome"
+	"fletch/internal/files/jobinput"
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // stdinUse lets only one job read standard input. A second one would silently find it empty.
@@ -53,9 +54,9 @@ func (p *prepared) openStdin(ctx context.Context) error {
 		stdinUse.Unlock()
 		return err
 	}
-	storage.SetStdin(file)
+	provider.SetStdin(file)
 	p.closers = append(p.closers, func() {
-		storage.SetStdin(nil)
+		provider.SetStdin(nil)
 		remove()
 		stdinUse.Unlock()
 	})
@@ -80,7 +81,7 @@ func (p *prepared) checkFiles(ctx context.Context, stages []plan.Stage) error {
 			n.Source = &source
 		}
 	}
-	if _, err := storage.Inputs(ctx, &others, stages); err != nil || p.config.Explain {
+	if _, err := jobinput.Splits(ctx, &others, stages); err != nil || p.config.Explain {
 		return err
 	}
 	if p.graph.KeepsRecord() && p.config.Resume { // its outputs may be published

@@ -18,10 +18,11 @@ import (
 	"fletch/engine"
 	"fletch/fault"
 	"fletch/internal/coord/backoff"
+	"fletch/internal/files/partfile"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
 	"fletch/internal/render"
 	"fletch/internal/text/terminal"
-	"fletch/storage"
 )
 
 var (
@@ -37,7 +38,7 @@ type stdoutOutput struct {
 	dir      string           // of the parts; its owner removes it
 }
 
-func newStdoutOutput(ctx context.Context, config Config, suffix, dir string) (storage.Output, error) {
+func newStdoutOutput(ctx context.Context, config Config, suffix, dir string) (publish.Output, error) {
 	o := &stdoutOutput{ctx: ctx, stdout: cmp.Or(config.stdout, os.Stdout), progress: config.progress, dir: dir}
 	if slices.Contains([]string{".parquet", ".arrow", ".gz", ".zst"}, filepath.Ext(suffix)) && isTerminal(o.stdout) {
 		return nil, fault.WithClass(fault.Permanent, fmt.Errorf("standard output (-) is a terminal, which can't show %s data: redirect it to a file or a pipe", suffix))
@@ -45,12 +46,12 @@ func newStdoutOutput(ctx context.Context, config Config, suffix, dir string) (st
 	return o, nil
 }
 
-func (o *stdoutOutput) Create(_ string, partition int) (*storage.PartWriter, error) {
+func (o *stdoutOutput) Create(_ string, partition int) (*partfile.Writer, error) {
 	f, err := os.CreateTemp(o.dir, "stdout-")
 	if err != nil {
 		return nil, err
 	}
-	return storage.NewPartWriter(tempPart{f}, filepath.Base(f.Name()), partition), nil
+	return partfile.NewWriter(tempPart{f}, filepath.Base(f.Name()), partition), nil
 }
 
 // Publish prints the quarantine on standard error, and then the parts on standard output. Unlike that of other outputs, it is not atomic,
@@ -94,7 +95,7 @@ func (w *wholeLines) Write(p []byte) (int, error) {
 	return len(p), err
 }
 
-// ReadQuarantine is for storage.ReadQuarantine.
+// ReadQuarantine is for publish.ReadQuarantine.
 func (o *stdoutOutput) ReadQuarantine(_ context.Context, w io.Writer, p plan.Part) error {
 	return o.copy(w, []plan.Part{p})
 }

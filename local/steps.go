@@ -17,33 +17,33 @@ import (
 	"fletch/internal/control/planlog"
 	"fletch/internal/coord/backoff"
 	"fletch/internal/coord/outcome"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
 	"fletch/internal/text/terminal"
 	"fletch/master/state"
-	"fletch/storage"
 )
 
 // ownFiles makes a job's outputs of files belong to this process. The map gets each of them, by sink, when it has begun. The part for standard
 // output is kept in temp.
-func (p *prepared) ownFiles(ctx context.Context, job *steps.Job, temp string) map[int]storage.Output {
-	outputs := map[int]storage.Output{}
+func (p *prepared) ownFiles(ctx context.Context, job *steps.Job, temp string) map[int]publish.Output {
+	outputs := map[int]publish.Output{}
 	var mu sync.Mutex // guards the map while the outputs begin, because their leases are renewed meanwhile
 	job.Files = func(id string, n *plan.Node) steps.Sink {
-		if id != storage.OutputID(p.id, n.ID) { // an earlier try has staged it
+		if id != publish.OutputID(p.id, n.ID) { // an earlier try has staged it
 			return steps.Shared{ID: id, Location: *n.Sink}
 		}
-		return &ownOutput{mu: &mu, outputs: outputs, sink: n.ID, open: func() (storage.Output, error) {
+		return &ownOutput{mu: &mu, outputs: outputs, sink: n.ID, open: func() (publish.Output, error) {
 			if n.WritesStdout() {
 				return newStdoutOutput(ctx, p.config, n.Sink.Suffix, temp)
 			}
-			return storage.NewOutput(id, *n.Sink)
+			return publish.NewOutput(id, *n.Sink)
 		}}
 	}
 	return outputs
 }
 
 // closeOutputs releases the locks of the outputs that the clean-up has kept for a later try.
-func closeOutputs(outputs map[int]storage.Output) {
+func closeOutputs(outputs map[int]publish.Output) {
 	for _, sink := range slices.Sorted(maps.Keys(outputs)) {
 		if output, ok := outputs[sink].(io.Closer); ok {
 			output.Close() //nolint:errcheck // the lock is released even then
@@ -54,13 +54,13 @@ func closeOutputs(outputs map[int]storage.Output) {
 // ownOutput is an output that only this process writes. Unlike steps.Shared it has a lock, by which later jobs know whether it was abandoned.
 type ownOutput struct {
 	mu      *sync.Mutex
-	outputs map[int]storage.Output
+	outputs map[int]publish.Output
 	sink    int
-	open    func() (storage.Output, error)
+	open    func() (publish.Output, error)
 }
 
 // get returns nil if the output has not begun.
-func (o *ownOutput) get() storage.Output {
+func (o *ownOutput) get() publish.Output {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.outputs[o.sink]

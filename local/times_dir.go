@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"fletch/engine"
+	"fletch/internal/files/pathname"
 	"fletch/internal/plan"
 	"fletch/internal/submit/rerun"
-	"fletch/storage"
 )
 
 // findTimesDir returns the plan.RunSpec.TimesDir of a run, and the job to run in place of the given one.
@@ -27,7 +27,7 @@ func findTimesDir(job *engine.Job, config Config) (_ *engine.Job, dir string, er
 		config.warn(text)
 	}
 	if dir != "" {
-		dir, err = storage.AbsoluteDirectory(dir)
+		dir, err = pathname.AbsoluteDirectory(dir)
 	}
 	return job, dir, err
 }
@@ -59,5 +59,5 @@ func absoluteGraph(job *engine.Job) (*plan.Graph, error) {
 	if err != nil {
 		return nil, err
 	}
-	return g, storage.AbsoluteOutputs(g)
+	return g, pathname.AbsoluteOutputs(g)
 }

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"fletch/internal/auth/mask"
+	"fletch/internal/files/provider"
 	"fletch/master/state"
 	"fletch/master/view"
 	"fletch/report"
-	"fletch/storage"
 )
 
 // view describes the job's current state, with the resources that this process and its programs have used for it.
@@ -48,7 +48,7 @@ func (l *loop) show() {
 func (l *loop) summary() report.Job {
 	out := l.view()
 	out.Advice, out.WallTime = l.history.Advise(nil)
-	if bill := storage.Bill(); len(bill) > 0 && out.Counters != nil { // the requests that published the outputs
+	if bill := provider.Bill(); len(bill) > 0 && out.Counters != nil { // the requests that published the outputs
 		out.Counters = maps.Clone(out.Counters)
 		for name, n := range bill {
 			out.Counters[name] += n

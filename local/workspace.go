@@ -8,8 +8,8 @@ import (
 	"syscall"
 
 	"fletch/fault"
+	"fletch/internal/files/tempdir"
 	"fletch/internal/sys/vfs"
-	"fletch/storage"
 )
 
 // lockCheckpoints keeps other processes of this machine out of the job's checkpoint directory, because each would remove the other's pieces.
@@ -40,7 +40,7 @@ func (p *prepared) lockCheckpoints() (unlock func(), _ error) {
 
 // tempDir makes a directory for intermediate data, which release removes.
 func (p *prepared) tempDir() (dir string, release func() error, err error) {
-	if dir, release, err = storage.TempDir(p.config.TempDir); err != nil {
+	if dir, release, err = tempdir.New(p.config.TempDir); err != nil {
 		err = fmt.Errorf("%w: choose another directory for intermediate data (--tmp)", err)
 	}
 	return dir, release, err

@@ -11,9 +11,9 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
 	"fletch/master/state"
-	"fletch/storage"
 	"fletch/test/fakeworker"
 )
 
@@ -109,7 +109,7 @@ func TestLeftOverOutput(t *testing.T) {
 	}
 	sink := graph.Nodes[len(graph.Nodes)-1]
 	eventually(t, "the output is released", func() bool { return !staged() })
-	if err := storage.Stage(storage.OutputID("old-job", sink.ID), *sink.Sink); err != nil {
+	if err := publish.Stage(publish.OutputID("old-job", sink.ID), *sink.Sink); err != nil {
 		t.Fatal(err)
 	}
 	c.submit(&api.SubmitRequest{Id: "job-2", Graph: twoStages(output, 10)})

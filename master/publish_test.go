@@ -11,9 +11,9 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/objecttest"
 	"fletch/internal/plan"
-	"fletch/storage/object"
-	"fletch/storage/object/objecttest"
 	"fletch/test/fakeworker"
 )
 

@@ -1,31 +1,31 @@
-// Package storage reads a job's inputs and writes its outputs. It lists inputs and makes splits of them, opens input
-// files, publishes an output as a whole or not at all, and provides temporary directories that are removed after their
-// process has ended. It knows names and bytes, not records.
+// Package storage lets a program read files in a format of its own, or from a service of its own. A format's reader
+// opens the files of its split with OpenRange. A Provider gives a URL scheme to the inputs of every format.
 //
-// A name without a URL scheme is a path in the local file system, and so is a file:// URL. Every other scheme belongs
-// to a Provider, which a blank import registers like a database driver. Layout of an output: docs/format/output.md.
+// A name without a scheme is a path in the local file system, and so is a file:// URL. A blank import of package s3,
+// gs, az or https adds the scheme of that store, like a database driver.
 package storage
 
 import (
-	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"io"
-	"io/fs"
-	"regexp"
-	"strings"
-	"sync"
 
-	"golang.org/x/sys/unix"
-
-	"fletch/fault"
+	"fletch/internal/files/provider"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
+)
+
+// If a job fails while it publishes, its error wraps one of these, unless it has certainly published nothing. To run
+// such a job again could append its records twice.
+var (
+	// ErrPublished means that readers see an output, but something has failed after its commit.
+	ErrPublished = publish.ErrPublished
+	// ErrMaybePublished means that the job can't tell whether an output is published.
+	ErrMaybePublished = publish.ErrMaybePublished
 )
 
 // Info names one input file.
 type Info struct {
-	Name string // as Open takes it
+	Name string // as Provider.Open takes it
 	Size int64  // in bytes
 }
 
@@ -37,6 +37,13 @@ type File interface {
 	Size() int64
 }
 
+// OpenRange opens the file of r. It refuses a file that was truncated or replaced after it was listed, because its
+// ranges would no longer hold the same records. The file may have grown, because ranges hold only records that began
+// before its listed end. If the file changes after it was opened, Close returns an error.
+func OpenRange(ctx context.Context, r plan.FileRange) (File, error) {
+	return provider.OpenRange(ctx, r)
+}
+
 // Provider reads one kind of storage. Names include their scheme. Several goroutines may call its methods at once.
 type Provider interface {
 	// List returns the regular files that pattern names: one file, all files below a directory, or the matches of a
@@ -46,108 +53,22 @@ type Provider interface {
 	Open(ctx context.Context, name string) (File, error)
 }
 
-var providers = struct {
-	sync.RWMutex
-	byScheme map[string]Provider
-}{byScheme: map[string]Provider{"": local{}, "file": local{}}}
-
 // Register makes names that begin with scheme:// readable through p. It panics if the scheme is already registered,
 // because two packages in one program must not claim the same scheme.
-func Register(scheme string, p Provider) {
-	providers.Lock()
-	defer providers.Unlock()
-	if _, taken := providers.byScheme[scheme]; taken {
-		panic(fmt.Sprintf("storage: scheme %q is registered twice", scheme))
+func Register(scheme string, p Provider) { provider.Register(scheme, registered{p}) }
+
+// registered adapts a user's Provider to the types of package provider.
+type registered struct{ user Provider }
+
+func (r registered) List(ctx context.Context, pattern string) ([]provider.Info, error) {
+	files, err := r.user.List(ctx, pattern)
+	infos := make([]provider.Info, len(files))
+	for i, f := range files {
+		infos[i] = provider.Info(f)
 	}
-	providers.byScheme[scheme] = p
+	return infos, err
 }
 
-// Open opens an input file.
-func Open(ctx context.Context, name string) (File, error) {
-	p, err := providerOf("input", name)
-	if err != nil {
-		return nil, err
-	}
-	return p.Open(ctx, name)
-}
-
-// open opens the file of a range in the version that was listed, if its provider knows versions.
-func open(ctx context.Context, r plan.FileRange) (File, error) {
-	p, err := providerOf("input", r.Path)
-	if err != nil {
-		return nil, err
-	}
-	if v, ok := p.(Versioned); ok {
-		return v.OpenRange(ctx, r)
-	}
-	return p.Open(ctx, r.Path)
-}
-
-// OpenRange opens the file of r. It refuses a file that was truncated or replaced after it was listed, because its
-// ranges would no longer hold the same records. The file may have grown, because ranges hold only records that began
-// before its listed end. If the file changes after it was opened, Close returns an error.
-func OpenRange(ctx context.Context, r plan.FileRange) (File, error) {
-	f, err := withTimeout(r.Path, openTimeout, func() (File, error) { return open(ctx, r) }, func(f File) {
-		f.Close() //nolint:errcheck // nothing was read from it
-	})
-	if err != nil {
-		return nil, err
-	}
-	was, known := parseStamp(r.Stamp)
-	if opened, ok := f.(*openFile); ok && known {
-		listed := &listedFile{openFile: opened, name: r.Path, size: r.Size, was: was}
-		listed.final = strings.HasSuffix(r.Stamp, finalMark)
-		if err := listed.check(opened.Size(), stampOf(opened.opened)); err != nil {
-			return nil, errors.Join(err, opened.Close())
-		}
-		return watched(ctx, listed, r), nil
-	}
-	if f.Size() < r.Size {
-		return nil, errors.Join(cmp.Or(refusePointer(r.Path, f), shorter(r.Path, r.Size, f.Size())), f.Close())
-	}
-	return watched(ctx, f, r), nil
-}
-
-func shorter(name string, was, is int64) error {
-	return fault.WithClass(fault.User,
-		fmt.Errorf("%s was truncated while the job ran, from %d to %d bytes: run the job again once nothing writes to the file", name, was, is))
-}
-
-// Replaced returns the error for an input that has changed since it was listed.
-func Replaced(name string) error {
-	return fault.WithClass(fault.User, fmt.Errorf("%s was replaced or rewritten while the job ran: run the job again", name))
-}
-
-// providerOf returns the provider for the name of an input or output.
-func providerOf(what, name string) (Provider, error) {
-	scheme := schemeOf(name)
-	providers.RLock()
-	p, ok := providers.byScheme[scheme]
-	providers.RUnlock()
-	if ok {
-		return p, nil
-	}
-	if pkg := packages[scheme]; pkg != "" {
-		return nil, fault.Permanentf("%s %s: this program has no access to %s: run the job with fletch run, or add import _ %q to it and run go mod tidy", what, name, scheme+"://", pkg)
-	}
-	if form := otherNames[strings.ToLower(scheme)]; form != "" {
-		return nil, fault.Permanentf("%s %s: Fletch does not know %s: write %s", what, name, scheme+"://", form)
-	}
-	return nil, fault.Permanentf("%s %s: Fletch does not know %s: name a path, or copy the data to an object store that it knows "+
-		"(if you have written a storage.Provider for %[3]s, import it in the job)", what, name, scheme+"://")
-}
-
-var schemeForm = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+.-]*$`)
-
-// schemeOf returns the URL scheme of name, or an empty string for a path.
-func schemeOf(name string) string {
-	if scheme, _, ok := strings.Cut(name, "://"); ok && schemeForm.MatchString(scheme) {
-		return scheme
-	}
-	return ""
-}
-
-// isMissing reports whether err says that a file or a directory above it does not exist.
-func isMissing(err error) bool {
-	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.ENOTDIR)
+func (r registered) Open(ctx context.Context, name string) (provider.File, error) {
+	return r.user.Open(ctx, name)
 }

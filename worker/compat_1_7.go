@@ -4,7 +4,7 @@ package worker
 
 import (
 	"fletch/api"
-	"fletch/storage"
+	"fletch/internal/files/provider"
 )
 
 // bill counts the traffic in the result of an attempt, for executors before version 1.8. Later ones have reported it
@@ -13,7 +13,7 @@ func (a *agent) bill(c *child, m *api.AttemptEnded) {
 	if c.traffic.totals != nil {
 		return
 	}
-	for scheme, t := range storage.Billed(m.GetResult().GetCounters()) {
+	for scheme, t := range provider.Billed(m.GetResult().GetCounters()) {
 		a.countTraffic(scheme, nil, &api.StoreTraffic{Requests: t.Requests, ReadBytes: t.Read, WrittenBytes: t.Written})
 	}
 }

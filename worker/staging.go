@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/storage"
+	"fletch/internal/files/publish"
 	"fletch/worker/confine"
 )
 
@@ -17,8 +17,8 @@ import (
 func (a *agent) stage(m *api.StagingOrder) {
 	var dirs []string
 	for sink, path := range m.GetOutputs() {
-		if dir, ok := storage.Directory(string(path)); ok {
-			dirs = append(dirs, storage.StagingDirectory(storage.OutputID(m.GetJob(), int(sink)), dir))
+		if dir, ok := publish.Directory(string(path)); ok {
+			dirs = append(dirs, publish.StagingDirectory(publish.OutputID(m.GetJob(), int(sink)), dir))
 		}
 	}
 	a.staging[m.GetJob()] = dirs

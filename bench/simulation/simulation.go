@@ -23,12 +23,12 @@ import (
 	"fletch/internal/commit/steps"
 	"fletch/internal/control/planlog"
 	"fletch/internal/data/budget"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
 	"fletch/internal/sys/machine"
 	"fletch/master/schedule"
 	"fletch/master/state"
 	"fletch/shuffle"
-	"fletch/storage"
 	"fletch/worker/attempt"
 )
 
@@ -82,7 +82,7 @@ func Run(ctx context.Context, job *engine.Job, cores int, temp string) (_ Result
 	s.producers = map[int]map[int][]shuffle.Producer{}
 	s.scheduler.Put(schedule.Worker{ID: "machine", Slots: cores})
 	s.attempts = &attempt.Job{
-		Program: job.Program(), Outputs: map[int]storage.Output{}, Memory: memory.NewGoAllocator(), Pool: budget.NewPool(poolBytes, cores, cores),
+		Program: job.Program(), Outputs: map[int]publish.Output{}, Memory: memory.NewGoAllocator(), Pool: budget.NewPool(poolBytes, cores, cores),
 		TempDir: temp, MaxLineBytes: 16 << 20, FewParts: true,
 	}
 	if s.coroutines, err = coro.New(coro.Config{Runners: 1, BlockedAfter: time.Hour}); err != nil {
@@ -147,7 +147,7 @@ func (s *simulation) submit(ctx context.Context, job *engine.Job, cores int) err
 		c.Graph, c.Splits = listing.Graph(graph), listing.Splits
 		for _, n := range c.Graph.Nodes {
 			if n.WritesFiles() {
-				output, err := storage.NewOutput(jobID, *n.Sink)
+				output, err := publish.NewOutput(jobID, *n.Sink)
 				if err != nil {
 					return err
 				}

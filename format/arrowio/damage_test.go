@@ -12,7 +12,7 @@ import (
 	"fletch/format/internal/input/inputtest"
 	"fletch/internal/data/arrowmeta"
 	"fletch/internal/data/batch"
-	"fletch/storage/storagetest"
+	"fletch/internal/files/storagetest"
 )
 
 // TestSharedNames reads a schema of many fields that all have one long name, which would take much more memory than the file.

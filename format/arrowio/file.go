@@ -14,9 +14,9 @@ import (
 	"fletch/format/internal/arrowconv"
 	"fletch/format/internal/dirs"
 	"fletch/internal/data/arrowmeta"
+	"fletch/internal/files/content"
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
-	"fletch/storage"
-	"fletch/storage/content"
 )
 
 // file reads one range of a file. Only one goroutine may use it at a time.
@@ -27,7 +27,7 @@ type file struct {
 	sample *sampler
 
 	loader
-	opened     storage.File // nil before the first read
+	opened     provider.File // nil before the first read
 	begun      bool
 	footer     *footer       // nil: the file is a stream
 	stored     *arrow.Schema // of the records, without the columns from directory names
@@ -61,7 +61,7 @@ func (e notArrow) Error() string { return string(e) }
 // next returns the next batch of the range.
 func (f *file) next() (found result, err error) {
 	if f.storedFile == nil {
-		if f.opened, err = storage.OpenRange(f.ctx, f.in); err != nil {
+		if f.opened, err = provider.OpenRange(f.ctx, f.in); err != nil {
 			return result{}, err
 		}
 		f.storedFile = &storedFile{ReaderAt: f.opened, size: f.in.Size, alloc: &f.mem}

@@ -12,9 +12,9 @@ import (
 	"fletch/format/internal/cast"
 	"fletch/format/internal/input"
 	"fletch/internal/data/arrowmeta"
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
 	"fletch/internal/probe"
-	"fletch/storage"
 )
 
 // Open implements probe.Format.
@@ -24,7 +24,7 @@ func (*options) Open(r *probe.Request) (engine.Reader, error) {
 
 // Describe implements probe.Columnar. Only the header of each batch says how many rows and nulls it has.
 func (*options) Describe(r *probe.Request, batches int) (d probe.Description, err error) {
-	opened, err := storage.OpenRange(r.Context, r.File)
+	opened, err := provider.OpenRange(r.Context, r.File)
 	if err != nil {
 		return d, err
 	}

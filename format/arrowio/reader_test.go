@@ -26,9 +26,9 @@ import (
 	"fletch/format/internal/input/inputtest"
 	"fletch/internal/data/batch"
 	"fletch/internal/diag/faulttest"
+	"fletch/internal/files/provider"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
-	"fletch/storage"
-	"fletch/storage/storagetest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -451,7 +451,7 @@ func TestErrors(t *testing.T) {
 func TestLostBatch(t *testing.T) {
 	file := written(t, []int{1}, []int{2})
 	in := storagetest.Put("whole", file)
-	opened, err := storage.OpenRange(t.Context(), in)
+	opened, err := provider.OpenRange(t.Context(), in)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,8 +11,8 @@ import (
 	flatbuffers "github.com/google/flatbuffers/go"
 
 	"fletch/internal/data/arrowmeta"
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // storedFile is an open file. Lengths that the file names are compared with its size before anything of that length is allocated.
@@ -157,7 +157,7 @@ func blocks(t flatbuffers.Table, slot flatbuffers.VOffsetT) []block {
 
 // rowsBefore counts the rows of a file before a batch. The footer has no row counts, so the beginning of each batch has to be read.
 func rowsBefore(ctx context.Context, in plan.FileRange, index int) (rows int64, err error) {
-	opened, err := storage.OpenRange(ctx, in)
+	opened, err := provider.OpenRange(ctx, in)
 	if err != nil {
 		return 0, err
 	}

@@ -12,8 +12,8 @@ import (
 
 	"fletch/format/internal/input/inputtest"
 	"fletch/internal/data/arrowmeta"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/probe"
-	"fletch/storage/storagetest"
 )
 
 // changedStream returns a stream with the columns V and ID, after a change to the metadata of V. The library can't write such types.

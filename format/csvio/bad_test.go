@@ -13,8 +13,8 @@ import (
 	"fletch/fault"
 	"fletch/internal/data/batch"
 	"fletch/internal/diag/faulttest"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
-	"fletch/storage/storagetest"
 )
 
 // order is a record whose fields can be wrong in many ways.

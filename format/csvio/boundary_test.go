@@ -10,10 +10,10 @@ import (
 	"testing"
 
 	"fletch/format/internal/input/inputtest"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
 	"fletch/internal/plan/planner"
 	"fletch/internal/plan/planner/current"
-	"fletch/storage/storagetest"
 )
 
 // unquoted returns a file of at least the given size, with two columns and no quotes.

@@ -14,8 +14,8 @@ import (
 	"fletch/format/internal/input/inputtest"
 	"fletch/internal/data/batch"
 	"fletch/internal/diag/faulttest"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
-	"fletch/storage/storagetest"
 )
 
 type sale struct {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"fletch/internal/data/batch"
-	"fletch/storage/storagetest"
+	"fletch/internal/files/storagetest"
 )
 
 // A column without values allocates no more than one with values: nothing is allocated for single fields.

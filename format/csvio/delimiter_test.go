@@ -9,8 +9,8 @@ import (
 	"fletch/fault"
 	"fletch/internal/data/batch"
 	"fletch/internal/diag/faulttest"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
-	"fletch/storage/storagetest"
 )
 
 type takings struct {

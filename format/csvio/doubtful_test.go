@@ -15,9 +15,9 @@ import (
 	"fletch/format/sink"
 	"fletch/format/source"
 	"fletch/internal/diag/faulttest"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/objecttest"
 	"fletch/local"
-	"fletch/storage/object"
-	"fletch/storage/object/objecttest"
 )
 
 // pair has only strings, so no field fails to decode.

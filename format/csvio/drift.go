@@ -13,8 +13,8 @@ import (
 	"fletch/format/internal/drift"
 	"fletch/format/internal/input"
 	"fletch/internal/files/columns"
+	"fletch/internal/files/content"
 	"fletch/internal/files/readnotes"
-	"fletch/storage/content"
 )
 
 // noteUnread notes the columns of a block that no field has taken, and such members of the JSON in its cells.

@@ -11,8 +11,8 @@ import (
 	"fletch/fault"
 	"fletch/internal/data/batch"
 	"fletch/internal/diag/faulttest"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
-	"fletch/storage/storagetest"
 )
 
 // escapedText writes rows as Spark does: only quoted fields have escapes.

@@ -6,7 +6,7 @@ import (
 	"fletch/fault"
 	"fletch/internal/data/batch"
 	"fletch/internal/diag/faulttest"
-	"fletch/storage/storagetest"
+	"fletch/internal/files/storagetest"
 )
 
 // checkExact expects an error that says what is lost, or none if that is empty. Without the option, each field is a number.

@@ -13,8 +13,8 @@ import (
 	"fletch/format/csvio"
 	"fletch/format/source"
 	"fletch/internal/diag/faulttest"
+	"fletch/internal/files/storagetest"
 	"fletch/local"
-	"fletch/storage/storagetest"
 )
 
 // write writes files to a new directory and returns the directory.

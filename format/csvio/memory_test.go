@@ -13,8 +13,8 @@ import (
 	"fletch/format/internal/input"
 	"fletch/format/internal/input/inputtest"
 	"fletch/internal/diag/faulttest"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
-	"fletch/storage/storagetest"
 )
 
 type countedMemory interface {

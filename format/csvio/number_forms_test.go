@@ -10,7 +10,7 @@ import (
 
 	"fletch/internal/data/batch"
 	"fletch/internal/data/decimal"
-	"fletch/storage/storagetest"
+	"fletch/internal/files/storagetest"
 )
 
 // How values in the forms of people and programs are read, or what the error says.

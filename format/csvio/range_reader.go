@@ -8,8 +8,8 @@ import (
 	"fletch/fault"
 	"fletch/format/internal/input"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/files/listing"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 const (
@@ -150,7 +150,7 @@ func (s *rangeReader) readHead(n int) (chunk, error) {
 // isOwn is head.isOwn. The task calls it.
 func (s *rangeReader) isOwn() (own bool) {
 	err := s.do(func() error {
-		own = storage.IsOwnPart(s.ctx, s.in)
+		own = listing.IsOwnPart(s.ctx, s.in)
 		return nil
 	})
 	return err == nil && own

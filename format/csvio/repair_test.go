@@ -12,8 +12,8 @@ import (
 	"fletch/format/source"
 	"fletch/internal/data/batch"
 	"fletch/internal/diag/faulttest"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
-	"fletch/storage/storagetest"
 )
 
 // part is a record of a file that people edit by hand.

@@ -14,7 +14,7 @@ import (
 
 	"fletch/internal/data/batch"
 	"fletch/internal/data/decimal"
-	"fletch/storage/storagetest"
+	"fletch/internal/files/storagetest"
 )
 
 type (

@@ -10,8 +10,8 @@ import (
 	"fletch/fault"
 	"fletch/format/internal/input/inputtest"
 	"fletch/internal/diag/faulttest"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
-	"fletch/storage/storagetest"
 )
 
 // open opens the job's only source.

@@ -6,7 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"fletch/storage/storagetest"
+	"fletch/internal/files/storagetest"
 )
 
 // times are valid times, almost valid ones, and other texts.

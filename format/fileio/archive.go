@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"fletch/fault"
-	"fletch/storage/content"
+	"fletch/internal/files/content"
 )
 
 // archive returns the regular members of an archive, and its links, which can't be opened.
@@ -50,7 +50,7 @@ func beginsTar(block []byte) bool {
 }
 
 // smallMember fails if it is a pointer, as in the archive of a repository that uses Git LFS.
-// Package storage does that for files.
+// Package provider does that for files.
 type smallMember struct {
 	io.Reader
 	of *entries

@@ -17,8 +17,8 @@ import (
 	"fletch/engine"
 	"fletch/format/fileio"
 	"fletch/format/textio"
+	"fletch/internal/files/storagetest"
 	"fletch/local"
-	"fletch/storage/storagetest"
 )
 
 // tarOf returns an archive of members, each given as a name and its content. The content "->" makes a symbolic link, "=>" a hard one.

@@ -23,8 +23,8 @@ import (
 	"fletch/format/fileio"
 	"fletch/format/source"
 	"fletch/format/textio"
+	"fletch/internal/files/storagetest"
 	"fletch/local"
-	"fletch/storage/storagetest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -15,14 +15,14 @@ import (
 
 	"fletch/engine"
 	"fletch/format/fileio"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/objecttest"
+	"fletch/internal/files/provider"
 	"fletch/local"
-	"fletch/storage"
-	"fletch/storage/object"
-	"fletch/storage/object/objecttest"
 )
 
 func init() {
-	storage.Register("watched", watched{})
+	provider.Register("watched", watched{})
 	object.Register("bucket", func(_ context.Context, name string, _ url.Values) (object.Client, error) {
 		b, _ := buckets.Load(name)
 		return b.(*objecttest.Memory), nil
@@ -34,11 +34,11 @@ type watched struct{}
 
 const watchedBytes = 1 << 20
 
-func (watched) List(_ context.Context, name string) ([]storage.Info, error) {
-	return []storage.Info{{Name: name, Size: watchedBytes}}, nil
+func (watched) List(_ context.Context, name string) ([]provider.Info, error) {
+	return []provider.Info{{Name: name, Size: watchedBytes}}, nil
 }
-func (w watched) Open(context.Context, string) (storage.File, error) { return w, nil }
-func (watched) Size() int64                                          { return watchedBytes }
+func (w watched) Open(context.Context, string) (provider.File, error) { return w, nil }
+func (watched) Size() int64                                           { return watchedBytes }
 
 func (w watched) ReadAt(p []byte, _ int64) (int, error) {
 	if err := w.Close(); err != nil {

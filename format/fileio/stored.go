@@ -11,8 +11,8 @@ import (
 	"fletch/fault"
 	"fletch/format/internal/input"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // chunkBytes is how much is read from storage at once. Chunks are aligned, so a store sees sequential reads and reads ahead.
@@ -23,7 +23,7 @@ const chunkBytes = 256 << 10
 type stored struct {
 	task  *engine.Task
 	in    plan.FileRange
-	file  storage.File // nil unless it is open
+	file  provider.File // nil unless it is open
 	chunk []byte
 	at    int64 // of chunk
 	bytes int64 // read so far
@@ -53,7 +53,7 @@ func (s *stored) load(at int64) (err error) {
 	}
 	s.task.Alive()
 	if s.file == nil {
-		if s.file, err = storage.OpenRange(s.task.Context(), s.in); err != nil {
+		if s.file, err = provider.OpenRange(s.task.Context(), s.in); err != nil {
 			return err
 		}
 	}

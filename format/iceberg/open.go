@@ -12,7 +12,7 @@ import (
 
 	"fletch/format/iceberg/internal/catalog"
 	"fletch/format/internal/table"
-	"fletch/storage"
+	"fletch/internal/files/provider"
 )
 
 const (
@@ -41,7 +41,7 @@ func (s selection) openPath(ctx context.Context, name, at string) (*table.Snapsh
 	if err != nil {
 		return nil, err
 	}
-	file := storage.Info{Name: store.Root}
+	file := provider.Info{Name: store.Root}
 	if strings.HasSuffix(strings.TrimSuffix(file.Name, ".gz"), ".json") {
 		store.Root = rootOf(file.Name)
 	} else if file, err = currentFile(ctx, store); err != nil {
@@ -91,7 +91,7 @@ func movedFrom(ctx context.Context, store table.Store, s *snapshot) (string, err
 }
 
 // currentFile returns the current metadata file of a table without a catalog.
-func currentFile(ctx context.Context, store table.Store) (none storage.Info, _ error) {
+func currentFile(ctx context.Context, store table.Store) (none provider.Info, _ error) {
 	text, err := store.ReadAll(ctx, store.Root+"/metadata/"+hintFile, 0, maxHintBytes)
 	if err != nil {
 		if found, failed := store.List(ctx, store.Root+"/metadata/"+hintFile, ""); failed == nil && len(found) == 0 {
@@ -100,11 +100,11 @@ func currentFile(ctx context.Context, store table.Store) (none storage.Info, _ e
 		return none, err
 	}
 	hint := strings.TrimSpace(string(text))
-	var file storage.Info
+	var file provider.Info
 	if version, notNumber := strconv.ParseUint(hint, 10, 63); notNumber == nil {
 		file, err = lastVersion(ctx, store, version)
 	} else if hint != "" && !strings.Contains(hint, "/") {
-		var files map[string]storage.Info
+		var files map[string]provider.Info
 		files, err = metadataFiles(ctx, store, hint)
 		file = files[stem(hint)]
 	}
@@ -115,10 +115,10 @@ func currentFile(ctx context.Context, store table.Store) (none storage.Info, _ e
 }
 
 // lastVersion returns the last of the consecutive versions from a hinted one on. Creating such a file commits it, and the hint may lag.
-func lastVersion(ctx context.Context, store table.Store, version uint64) (last storage.Info, err error) {
+func lastVersion(ctx context.Context, store table.Store, version uint64) (last provider.Info, err error) {
 	var (
 		lists       errgroup.Group
-		files, next map[string]storage.Info
+		files, next map[string]provider.Info
 	)
 	lists.Go(func() (err error) {
 		next, err = metadataFiles(ctx, store, fmt.Sprintf("v%d.", version+1))
@@ -136,9 +136,9 @@ func lastVersion(ctx context.Context, store table.Store, version uint64) (last s
 }
 
 // metadataFiles returns the metadata files whose names have a prefix, by their stems.
-func metadataFiles(ctx context.Context, store table.Store, prefix string) (map[string]storage.Info, error) {
+func metadataFiles(ctx context.Context, store table.Store, prefix string) (map[string]provider.Info, error) {
 	found, err := store.List(ctx, store.Root+"/metadata/"+prefix, "")
-	files := map[string]storage.Info{}
+	files := map[string]provider.Info{}
 	for _, f := range found {
 		if name := path.Base(f.Name); stem(name) != name {
 			files[stem(name)] = f.Info

@@ -12,8 +12,8 @@ import (
 
 	"fletch/format/internal/lines"
 	"fletch/internal/data/batch"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
-	"fletch/storage/storagetest"
 )
 
 // numbered fits every object, so an inner one that is taken for a record shows up. Those have the number 0.

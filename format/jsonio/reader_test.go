@@ -20,8 +20,8 @@ import (
 	"fletch/format/internal/lines"
 	"fletch/internal/data/batch"
 	"fletch/internal/diag/faulttest"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
-	"fletch/storage/storagetest"
 	_ "fletch/test/seed" // seeds rapid
 )
 

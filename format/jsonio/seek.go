@@ -8,7 +8,7 @@ import (
 
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/missingfield"
-	"fletch/storage/content"
+	"fletch/internal/files/content"
 )
 
 const (

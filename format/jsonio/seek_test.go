@@ -8,7 +8,7 @@ import (
 	"fletch/fault"
 	"fletch/format/internal/input/inputtest"
 	"fletch/internal/diag/faulttest"
-	"fletch/storage/storagetest"
+	"fletch/internal/files/storagetest"
 )
 
 func TestRecordsAt(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 
 	"fletch/format/internal/input/inputtest"
 	"fletch/internal/data/batch"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
-	"fletch/storage/storagetest"
 )
 
 // TestWhereAfterShortBatches has batches that end early, as the strings of one column are long. The other columns are then read ahead. Rows

@@ -14,8 +14,8 @@ import (
 
 	"fletch/format/internal/input/inputtest"
 	"fletch/internal/data/batch"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
-	"fletch/storage/storagetest"
 )
 
 // fileWith returns a file with some batches of records.

@@ -17,8 +17,8 @@ import (
 	"fletch/format/internal/input/inputtest"
 	"fletch/internal/data/batch"
 	"fletch/internal/diag/faulttest"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
-	"fletch/storage/storagetest"
 )
 
 // testdata returns the files whose names begin with a prefix.

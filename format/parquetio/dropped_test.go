@@ -9,8 +9,8 @@ import (
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/tablescan"
 	"fletch/internal/data/keyset"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
-	"fletch/storage/storagetest"
 )
 
 // countingRestriction keeps the rows that have one of some keys in a column.

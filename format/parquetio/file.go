@@ -13,9 +13,9 @@ import (
 	"fletch/format/internal/input"
 	"fletch/format/internal/parquet"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/files/content"
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
-	"fletch/storage"
-	"fletch/storage/content"
 )
 
 // taskEnv is what a reader needs from its task.
@@ -35,7 +35,7 @@ type taskEnv struct {
 type file struct {
 	*taskEnv
 	in     plan.FileRange
-	stored storage.File
+	stored provider.File
 	footer *parquet.Footer
 	shared *sharedFile // nil if the task has read the footer alone
 	held   int         // for the footer
@@ -50,7 +50,7 @@ type file struct {
 
 // openFile opens a file and reads its footer. want is that of parquet.ReadFooter.
 func openFile(a *taskEnv, in plan.FileRange, want func(*parquet.Footer) []int) (*file, error) {
-	stored, err := storage.OpenRange(a.ctx, in)
+	stored, err := provider.OpenRange(a.ctx, in)
 	if err != nil {
 		return nil, err
 	}

@@ -19,11 +19,11 @@ import (
 	"fletch/format/internal/input/inputtest"
 	"fletch/internal/data/batch"
 	"fletch/internal/data/keyset"
+	"fletch/internal/files/object/objecttest"
+	"fletch/internal/files/provider"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
 	"fletch/internal/probe"
-	"fletch/storage"
-	"fletch/storage/object/objecttest"
-	"fletch/storage/storagetest"
 	"fletch/test/seed"
 )
 
@@ -89,7 +89,7 @@ func remoteFiles(t *testing.T, d *objecttest.Distant, contents ...[]byte) (files
 }
 
 func eventReader(t *testing.T, shared *footers, split plan.Split, options ...Option) *reader {
-	env := &taskEnv{ctx: storage.Expect(t.Context(), split.Files), start: probe.Lazily[[]byte], memory: accountOf(inputtest.Ample()), footers: shared}
+	env := &taskEnv{ctx: provider.Expect(t.Context(), split.Files), start: probe.Lazily[[]byte], memory: accountOf(inputtest.Ample()), footers: shared}
 	return newReader(env, schemaFor[struct{ A, C int64 }](t), newOptions(options), split)
 }
 
@@ -252,12 +252,12 @@ var (
 
 // forbidding is a provider with one file, which fails after a number of reads.
 type forbidding struct {
-	storage.Provider
+	provider.Provider
 	*bytes.Reader
 	reads int
 }
 
-func (f *forbidding) Open(context.Context, string) (storage.File, error) { return f, nil }
+func (f *forbidding) Open(context.Context, string) (provider.File, error) { return f, nil }
 
 func (f *forbidding) Close() error { return nil }
 
@@ -275,7 +275,7 @@ func TestStorageErrorsKeepTheirOrder(t *testing.T) {
 		test := func(t *testing.T) {
 			files := remoteFiles(t, objecttest.NewDistant(t), good, good, good)
 			scheme := fmt.Sprint("forbidding", forbiddingStores.Add(1))
-			storage.Register(scheme, &forbidding{Reader: bytes.NewReader(good), reads: reads})
+			provider.Register(scheme, &forbidding{Reader: bytes.NewReader(good), reads: reads})
 			files[1].Path, files[1].Stamp = scheme+"://file", ""
 			rows, err := readEvents(eventReader(t, nil, plan.Split{Files: files}, Where("Row", ">=", 10_000)))
 			if len(rows) != 10_000 || !errors.Is(err, errForbidden) {

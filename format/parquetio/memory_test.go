@@ -16,8 +16,8 @@ import (
 	"fletch/format/internal/input/inputtest"
 	"fletch/internal/data/batch"
 	"fletch/internal/diag/faulttest"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
-	"fletch/storage/storagetest"
 )
 
 // wide has columns with and without dictionaries, nulls and lists.

@@ -11,8 +11,8 @@ import (
 	"fletch/engine"
 	"fletch/format/source"
 	"fletch/format/textio"
+	"fletch/internal/files/storagetest"
 	"fletch/local"
-	"fletch/storage/storagetest"
 )
 
 type (

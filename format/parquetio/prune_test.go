@@ -20,9 +20,9 @@ import (
 	"fletch/format/internal/parquet"
 	"fletch/internal/data/batch"
 	"fletch/internal/data/zerocopy"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
 	"fletch/internal/plan/where"
-	"fletch/storage/storagetest"
 )
 
 // fileOf writes row groups of pages of records. The writer has the metadata.

@@ -14,10 +14,10 @@ import (
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/parquet"
 	"fletch/format/source"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
 	"fletch/internal/plan/where"
 	"fletch/local"
-	"fletch/storage/storagetest"
 	"fletch/test/seed"
 )
 

@@ -30,8 +30,8 @@ import (
 	"fletch/format/internal/parquet"
 	"fletch/internal/data/batch"
 	"fletch/internal/diag/faulttest"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
-	"fletch/storage/storagetest"
 	"fletch/test/seed"
 )
 

@@ -30,8 +30,8 @@ import (
 	"fletch/internal/data/batch"
 	"fletch/internal/data/keyset"
 	"fletch/internal/data/zerocopy"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
-	"fletch/storage/storagetest"
 	"fletch/test/seed"
 )
 

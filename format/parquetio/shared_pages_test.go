@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"fletch/format/internal/input/inputtest"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
-	"fletch/storage/storagetest"
 	"fletch/test/seed"
 )
 

@@ -13,9 +13,9 @@ import (
 
 	"fletch/engine"
 	"fletch/format/internal/input/inputtest"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
 	"fletch/local"
-	"fletch/storage/storagetest"
 )
 
 func variantsIn[T any](t *testing.T, name string) []T {

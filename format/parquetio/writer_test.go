@@ -13,8 +13,8 @@ import (
 
 	"fletch/format/internal/input/inputtest"
 	"fletch/internal/data/batch"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
-	"fletch/storage/storagetest"
 )
 
 // TestWriterIgnoresBatches writes the same rows in batches of several sizes. Their dictionaries would take too much memory together.

@@ -19,9 +19,9 @@ import (
 	"fletch/format/jsonio"
 	"fletch/format/parquetio"
 	"fletch/format/sink"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/objecttest"
 	"fletch/local"
-	"fletch/storage/object"
-	"fletch/storage/object/objecttest"
 )
 
 // order is a record whose nested types vary.

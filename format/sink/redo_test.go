@@ -10,9 +10,9 @@ import (
 	"fletch/engine"
 	"fletch/format/csvio"
 	"fletch/format/sink"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/objecttest"
 	"fletch/local"
-	"fletch/storage/object"
-	"fletch/storage/object/objecttest"
 )
 
 // appendAs appends one row in a named run, and returns the error and the warnings.

@@ -17,8 +17,8 @@ import (
 	"fletch/format/source"
 	"fletch/format/textio"
 	"fletch/internal/diag/faulttest"
+	"fletch/internal/files/storagetest"
 	"fletch/local"
-	"fletch/storage/storagetest"
 )
 
 // textFormats write and read the same strings in each format of text.

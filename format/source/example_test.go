@@ -14,8 +14,8 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/plan"
 	"fletch/format/source"
+	"fletch/internal/files/provider"
 	"fletch/local"
-	"fletch/storage"
 )
 
 type settings struct{ width int }
@@ -61,7 +61,7 @@ func (r *reader) Next() (arrow.Record, error) {
 	r.files, r.path = r.files[1:], in.Path
 	content := make([]byte, in.Size)
 	err := r.task.Do(func() error {
-		file, err := storage.OpenRange(r.task.Context(), in)
+		file, err := provider.OpenRange(r.task.Context(), in)
 		if err != nil {
 			return err
 		}

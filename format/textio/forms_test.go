@@ -17,8 +17,8 @@ import (
 	"fletch/fault"
 	"fletch/format/internal/input/inputtest"
 	"fletch/internal/diag/faulttest"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
-	"fletch/storage/storagetest"
 )
 
 // The output of xz and bzip2 for "oak elm\noak\n".

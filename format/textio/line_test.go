@@ -20,9 +20,9 @@ import (
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/lines"
 	"fletch/internal/data/batch"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
 	"fletch/local"
-	"fletch/storage/storagetest"
 	_ "fletch/test/seed" // seeds rapid
 )
 

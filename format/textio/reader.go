@@ -11,8 +11,8 @@ import (
 	"fletch/format/internal/flat"
 	"fletch/format/internal/input"
 	"fletch/format/internal/lines"
+	"fletch/internal/files/content"
 	"fletch/internal/plan"
-	"fletch/storage/content"
 )
 
 var newline = []byte{'\n'}

@@ -21,8 +21,8 @@ import (
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/lines"
 	"fletch/internal/diag/faulttest"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
-	"fletch/storage/storagetest"
 )
 
 func TestMain(m *testing.M) {

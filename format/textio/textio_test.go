@@ -14,8 +14,8 @@ import (
 	"fletch/format/internal/input"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/lines"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
-	"fletch/storage/storagetest"
 )
 
 // Both formats of lines work in jobs.

@@ -15,7 +15,7 @@ import (
 	"github.com/klauspost/compress/zlib"
 	"github.com/klauspost/compress/zstd"
 
-	"fletch/storage/content"
+	"fletch/internal/files/content"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 
 	"github.com/andybalholm/brotli"
 
-	"fletch/storage/storagetest"
+	"fletch/internal/files/storagetest"
 )
 
 func TestBodiesThatAreDecodedAlready(t *testing.T) {

@@ -17,8 +17,8 @@ import (
 	"fletch/format/internal/lines"
 	"fletch/internal/data/batch"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/files/pathname"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // batchBytes limits the contents of a batch, and its other columns. A larger record has a batch of its own.
@@ -101,7 +101,7 @@ func (r *reader) full() bool {
 
 func (r *reader) nextFile() (err error) {
 	if err = r.in.nextFile(); err == nil {
-		r.file, err = storage.Absolute(r.in.chunk.In.Path)
+		r.file, err = pathname.Absolute(r.in.chunk.In.Path)
 	} else if err == io.EOF && !r.found && len(r.types) > 0 { //nolint:errorlint // a wrapped io.EOF is damage
 		text := "" // a task without records leaves it to the others
 		if r.in.record.Type != "" {

@@ -10,8 +10,8 @@ import (
 
 	"fletch/fault"
 	"fletch/format/internal/lines"
+	"fletch/internal/files/content"
 	"fletch/internal/plan"
-	"fletch/storage/content"
 )
 
 // maxHeaderBytes limits the headers of one record.

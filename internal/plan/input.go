@@ -60,7 +60,7 @@ type Found struct {
 	// From and To are the positions between which a connector's source or a table is read. A table always has To, which identifies its snapshot.
 	From string `json:"from,omitempty"`
 	To   string `json:"to,omitempty"`
-	// Consumes is what the job's commit adds to the output's list of consumed files, in an encoding of package storage. It covers all such
+	// Consumes is what the job's commit adds to the output's list of consumed files, in an encoding of package ledger. It covers all such
 	// sources of the job, and one of them has it. It is empty if there is nothing to add.
 	Consumes string `json:"-"`
 	// Layout is what all tasks of a table need, such as its schema, in the encoding of its reader.

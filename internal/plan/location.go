@@ -29,7 +29,7 @@ type Location struct {
 	// is an exchange with the preceding ID, whose tasks write files too. Only the table formats may set it.
 	Table bool `json:"-"`
 
-	// The other fields are set only in the location that the steps of a job pass to package storage.
+	// The other fields are set only in the location that the steps of a job pass to package publish.
 
 	// Consumes is Found.Consumes.
 	Consumes string `json:"-"`

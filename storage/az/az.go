@@ -22,8 +22,8 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
 
 	"fletch/internal/auth/catalogcreds"
-	"fletch/storage/object"
-	"fletch/storage/object/transport"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/transport"
 )
 
 func init() { object.Register("az", open, "account", "endpoint", catalogcreds.Option) }

@@ -15,9 +15,9 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/auth/catalogcreds"
-	"fletch/storage/object"
-	"fletch/storage/object/retry"
-	"fletch/storage/object/transport"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/retry"
+	"fletch/internal/files/object/transport"
 )
 
 // right is the permission that a request needs.

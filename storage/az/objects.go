@@ -14,7 +14,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/blockblob"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
 
-	"fletch/storage/object"
+	"fletch/internal/files/object"
 )
 
 // Limits implements object.Client.

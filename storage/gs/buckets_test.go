@@ -12,7 +12,7 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/diag/faulttest"
-	"fletch/storage/object"
+	"fletch/internal/files/object"
 )
 
 // after returns an answer that takes some time.

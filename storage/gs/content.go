@@ -10,9 +10,9 @@ import (
 	"net/url"
 	"strings"
 
-	"fletch/storage/object"
-	"fletch/storage/object/retry"
-	"fletch/storage/object/transport"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/retry"
+	"fletch/internal/files/object/transport"
 )
 
 // Get implements object.Client.

@@ -16,8 +16,8 @@ import (
 	"golang.org/x/oauth2/google"
 
 	"fletch/fault"
-	"fletch/storage/object/retry"
-	"fletch/storage/object/transport"
+	"fletch/internal/files/object/retry"
+	"fletch/internal/files/object/transport"
 )
 
 const (

@@ -13,8 +13,8 @@ import (
 	"strings"
 
 	"fletch/fault"
-	"fletch/storage/object"
-	"fletch/storage/object/transport"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/transport"
 )
 
 // maxErrorBytes is how much of the text of an error is read.

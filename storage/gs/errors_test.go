@@ -14,7 +14,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"fletch/fault"
-	"fletch/storage/object"
+	"fletch/internal/files/object"
 )
 
 // reply makes the answer to a request.

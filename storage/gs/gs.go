@@ -23,8 +23,8 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/auth/catalogcreds"
-	"fletch/storage/object"
-	"fletch/storage/object/transport"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/transport"
 )
 
 func init() { object.Register("gs", open, "anonymous", "billing_project", catalogcreds.Option) }

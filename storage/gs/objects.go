@@ -12,7 +12,7 @@ import (
 	"net/textproto"
 	"net/url"
 
-	"fletch/storage/object"
+	"fletch/internal/files/object"
 )
 
 // resource is what the JSON API tells of an object.

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"fletch/internal/auth/catalogcreds"
-	"fletch/storage/object/retry"
-	"fletch/storage/object/transport"
+	"fletch/internal/files/object/retry"
+	"fletch/internal/files/object/transport"
 )
 
 const (

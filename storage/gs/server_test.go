@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/storage/object"
-	"fletch/storage/object/objecttest"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/objecttest"
 	"fletch/test/servers"
 )
 

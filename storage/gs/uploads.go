@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
-	"fletch/storage/object"
-	"fletch/storage/object/retry"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/retry"
 )
 
 func (c *client) xmlPath(key string) string { return "/" + escape(c.bucket) + "/" + escape(key) }

@@ -13,7 +13,7 @@ import (
 	"fletch/fault"
 	"fletch/internal/auth/catalogcreds"
 	"fletch/internal/diag/faulttest"
-	"fletch/storage/object"
+	"fletch/internal/files/object"
 )
 
 // TestVendedCredentials has an empty store that accepts only the second token of a catalog, and only for one object.

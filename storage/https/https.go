@@ -1,5 +1,5 @@
 // Package https reads single files from web servers, by names such as https://host/data.csv. Import it for its side effect. A web server can't
-// list its files, and an output can't be written there. Package storage rejects URLs that contain credentials.
+// list its files, and an output can't be written there. Package pathname rejects URLs that contain credentials.
 package https
 
 import (
@@ -11,31 +11,31 @@ import (
 	"strings"
 
 	"fletch/fault"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/retry"
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
-	"fletch/storage"
-	"fletch/storage/object"
-	"fletch/storage/object/retry"
 )
 
 func init() {
-	storage.Register("https", provider{})
-	storage.Register("http", provider{})
+	provider.Register("https", servers{})
+	provider.Register("http", servers{})
 }
 
-// provider is a storage.Versioned.
-type provider struct{}
+// servers is a provider.Versioned.
+type servers struct{}
 
-// List implements storage.Provider.
-func (p provider) List(ctx context.Context, name string) ([]storage.Info, error) {
+// List implements provider.Provider.
+func (p servers) List(ctx context.Context, name string) ([]provider.Info, error) {
 	found, _, err := p.Find(ctx, name, nil)
 	if err != nil {
 		return nil, err
 	}
-	return []storage.Info{found[0].Info}, nil
+	return []provider.Info{found[0].Info}, nil
 }
 
-// Find implements storage.Versioned. It sends one small request.
-func (provider) Find(ctx context.Context, name string, _ func(string) bool) (found []storage.Object, left []string, err error) {
+// Find implements provider.Versioned. It sends one small request.
+func (servers) Find(ctx context.Context, name string, _ func(string) bool) (found []provider.Object, left []string, err error) {
 	if err := check(name); err != nil {
 		return nil, nil, err
 	}
@@ -43,7 +43,7 @@ func (provider) Find(ctx context.Context, name string, _ func(string) bool) (fou
 	if err != nil {
 		return nil, nil, fmt.Errorf("input %s: %w", name, err)
 	}
-	return []storage.Object{{Info: storage.Info{Name: name, Size: v.size}, Version: v.String(), Whole: v.whole}}, nil, nil
+	return []provider.Object{{Info: provider.Info{Name: name, Size: v.size}, Version: v.String(), Whole: v.whole}}, nil, nil
 }
 
 // check refuses names that are not those of one file.
@@ -69,8 +69,8 @@ func check(name string) error {
 	return nil
 }
 
-// Open implements storage.Provider.
-func (p provider) Open(ctx context.Context, name string) (storage.File, error) {
+// Open implements provider.Provider.
+func (p servers) Open(ctx context.Context, name string) (provider.File, error) {
 	found, _, err := p.Find(ctx, name, nil)
 	if err != nil {
 		return nil, err
@@ -78,19 +78,19 @@ func (p provider) Open(ctx context.Context, name string) (storage.File, error) {
 	return p.OpenRange(ctx, plan.FileRange{Path: name, Length: found[0].Size, Size: found[0].Size, Stamp: found[0].Version})
 }
 
-// OpenRange implements storage.Versioned. Reading sends the requests.
-func (provider) OpenRange(ctx context.Context, r plan.FileRange) (storage.File, error) {
+// OpenRange implements provider.Versioned. Reading sends the requests.
+func (servers) OpenRange(ctx context.Context, r plan.FileRange) (provider.File, error) {
 	if v := parseVersion(r.Stamp); v.whole {
 		return newWhole(ctx, r.Path, v)
 	}
-	return object.ReadAhead(ctx, provider{}, r.Stamp, r), nil
+	return object.ReadAhead(ctx, servers{}, r.Stamp, r), nil
 }
 
-// Expect implements storage.Versioned. There are never many files, because each has to be named.
-func (provider) Expect(ctx context.Context, _ []plan.FileRange) context.Context { return ctx }
+// Expect implements provider.Versioned. There are never many files, because each has to be named.
+func (servers) Expect(ctx context.Context, _ []plan.FileRange) context.Context { return ctx }
 
 // Get implements object.Getter, for files on a server that supports range requests.
-func (provider) Get(ctx context.Context, name, version string, offset, length int64) (body io.ReadCloser, err error) {
+func (servers) Get(ctx context.Context, name, version string, offset, length int64) (body io.ReadCloser, err error) {
 	err = retry.Do(ctx, serverOf(name), func(ctx context.Context) error {
 		body, err = get(ctx, name, parseVersion(version), offset, length)
 		return err

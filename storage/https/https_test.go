@@ -19,8 +19,9 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/fault"
+	"fletch/internal/files/jobinput"
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
-	"fletch/storage"
 	"fletch/test/seed"
 )
 
@@ -87,18 +88,18 @@ func text(n int) []byte {
 	return b[:n]
 }
 
-func find1(t *testing.T, name string) storage.Object {
+func find1(t *testing.T, name string) provider.Object {
 	t.Helper()
-	found, _, err := provider{}.Find(t.Context(), name, nil)
+	found, _, err := servers{}.Find(t.Context(), name, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return found[0]
 }
 
-func open(t *testing.T, o storage.Object) storage.File {
+func open(t *testing.T, o provider.Object) provider.File {
 	t.Helper()
-	f, err := provider{}.OpenRange(t.Context(), plan.FileRange{Path: o.Name, Length: o.Size, Size: o.Size, Stamp: o.Version})
+	f, err := servers{}.OpenRange(t.Context(), plan.FileRange{Path: o.Name, Length: o.Size, Size: o.Size, Stamp: o.Version})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -268,7 +269,7 @@ func TestRefused(t *testing.T) {
 		{status(403).start(t), "download the file first"},
 		{endless.start(t), "does not say how large the file is"},
 	} {
-		_, _, err := provider{}.Find(t.Context(), c.name, nil)
+		_, _, err := servers{}.Find(t.Context(), c.name, nil)
 		if fault.ClassOf(err) != fault.Permanent || !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%s: class %v: %v, want %q", c.name, fault.ClassOf(err), err, c.want)
 		}
@@ -297,7 +298,7 @@ func TestRedirects(t *testing.T) {
 		t.Errorf("found %+v", o)
 	}
 	for name, want := range map[string]string{server.URL + "/loop": "more than 5 times", secure.URL + "/x": "from https to http"} {
-		_, _, err := provider{}.Find(t.Context(), name, nil)
+		_, _, err := servers{}.Find(t.Context(), name, nil)
 		if fault.ClassOf(err) != fault.Permanent || !strings.Contains(fmt.Sprint(err), want) || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%s: class %v: %v, want %q", name, fault.ClassOf(err), err, want)
 		}
@@ -312,7 +313,7 @@ func TestCancelled(t *testing.T) {
 	}}
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	if _, _, err := (provider{}).Find(ctx, s.start(t), nil); !errors.Is(err, context.DeadlineExceeded) {
+	if _, _, err := (servers{}).Find(ctx, s.start(t), nil); !errors.Is(err, context.DeadlineExceeded) {
 		t.Error(err)
 	}
 }
@@ -326,7 +327,7 @@ func TestSplits(t *testing.T) {
 				s.change = withoutRanges
 			}
 			g := &plan.Graph{Nodes: []plan.Node{{Kind: plan.Source, Source: &plan.Input{Patterns: []string{s.start(t) + "?a=b"}, Cut: cut}}}}
-			splits, err := storage.Inputs(t.Context(), g, []plan.Stage{{}})
+			splits, err := jobinput.Splits(t.Context(), g, []plan.Stage{{}})
 			if err != nil {
 				t.Fatal(err)
 			}

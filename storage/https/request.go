@@ -12,9 +12,9 @@ import (
 	"strings"
 
 	"fletch/fault"
-	"fletch/storage/object"
-	"fletch/storage/object/retry"
-	"fletch/storage/object/transport"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/retry"
+	"fletch/internal/files/object/transport"
 )
 
 // web sends the requests of this package.

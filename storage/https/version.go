@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"fletch/storage"
+	"fletch/internal/files/provider"
 )
 
 // version identifies the content of a file. If the server can't send parts of a file, or does not say which content it sends, the file is read as
@@ -28,20 +28,20 @@ func versionOf(answer http.Header, whole bool, size int64) version {
 	return version{whole: true, size: size}
 }
 
-// String returns the version as storage.Object has it.
+// String returns the version as provider.Object has it.
 func (v version) String() string {
 	kind := "parts"
 	if v.whole {
 		kind = "whole"
 	}
 	if v.header == "" {
-		return fmt.Sprintf("%s %d %s", kind, v.size, storage.UnknownVersion)
+		return fmt.Sprintf("%s %d %s", kind, v.size, provider.UnknownVersion)
 	}
 	return fmt.Sprintf("%s %d %s %s", kind, v.size, v.header, v.value)
 }
 
 func parseVersion(text string) (v version) {
-	fields := append(strings.SplitN(strings.TrimSuffix(text, storage.UnknownVersion), " ", 4), "", "", "", "")
+	fields := append(strings.SplitN(strings.TrimSuffix(text, provider.UnknownVersion), " ", 4), "", "", "", "")
 	v.whole, v.header, v.value = fields[0] == "whole", fields[2], fields[3]
 	v.size, _ = strconv.ParseInt(fields[1], 10, 64) //nolint:errcheck // String wrote it
 	return v

@@ -9,9 +9,10 @@ import (
 	"os"
 	"sync"
 
-	"fletch/storage"
-	"fletch/storage/object"
-	"fletch/storage/object/retry"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/retry"
+	"fletch/internal/files/provider"
+	"fletch/internal/files/tempdir"
 )
 
 // whole reads a file that the server sends only from its beginning to its end. What has arrived is in a temporary file, as formats such as Parquet
@@ -27,8 +28,8 @@ type whole struct {
 	copied int64
 }
 
-func newWhole(ctx context.Context, name string, v version) (storage.File, error) {
-	f, err := os.CreateTemp(storage.SystemTemp(), "fletch-download-*")
+func newWhole(ctx context.Context, name string, v version) (provider.File, error) {
+	f, err := os.CreateTemp(tempdir.System(), "fletch-download-*")
 	if err != nil {
 		return nil, err
 	}
@@ -38,14 +39,14 @@ func newWhole(ctx context.Context, name string, v version) (storage.File, error)
 	return &whole{ctx: ctx, name: name, version: v, copy: f}, nil
 }
 
-// Size implements storage.File.
+// Size implements provider.File.
 func (w *whole) Size() int64 { return w.version.size }
 
 // ReadAt implements io.ReaderAt.
 func (w *whole) ReadAt(p []byte, at int64) (int, error) {
 	if err := w.download(min(at+int64(len(p)), w.version.size)); err != nil {
 		if errors.Is(err, object.ErrChanged) {
-			err = storage.Replaced(w.name)
+			err = provider.Replaced(w.name)
 		}
 		return 0, object.Failed(err)
 	}
@@ -94,7 +95,7 @@ func (w *whole) more(ctx context.Context, to int64) error {
 	return cut(err)
 }
 
-// Close implements storage.File.
+// Close implements provider.File.
 func (w *whole) Close() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()

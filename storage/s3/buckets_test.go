@@ -16,16 +16,19 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/diag/faulttest"
+	"fletch/internal/files/jobinput"
+	"fletch/internal/files/listing"
+	"fletch/internal/files/object"
+	"fletch/internal/files/provider"
+	"fletch/internal/files/publish"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
-	"fletch/storage"
-	"fletch/storage/object"
-	"fletch/storage/storagetest"
 )
 
 // roundTrip publishes a small part and one that needs an upload, and finds them again.
 func roundTrip(t *testing.T, path string, size int) {
 	t.Helper()
-	o, err := storage.NewOutput("words-1-0", plan.Location{Path: path})
+	o, err := publish.NewOutput("words-1-0", plan.Location{Path: path})
 	must(t, err)
 	var parts []plan.Part
 	for i, text := range []string{"small", strings.Repeat("x", size)} {
@@ -38,9 +41,9 @@ func roundTrip(t *testing.T, path string, size int) {
 		parts = append(parts, part)
 	}
 	must(t, o.Publish(parts))
-	splits, found, err := storage.Find(t.Context(), []string{path})
+	splits, found, err := listing.Find(t.Context(), []string{path})
 	must(t, err)
-	f, err := storage.OpenRange(t.Context(), splits[0].Files[0])
+	f, err := provider.OpenRange(t.Context(), splits[0].Files[0])
 	must(t, err)
 	defer f.Close()
 	text := make([]byte, len("small"))
@@ -110,7 +113,7 @@ func TestDirectoryBucketListings(t *testing.T) {
 			}
 		}
 		for _, pattern := range []string{"logs", "logs/", "logs/1.csv", "logs/day=1", "logs/day=1*/*", "logs/a*/**", "log*/[12].csv"} {
-			splits, _, err := storage.Find(t.Context(), []string{"s3://" + bucket + "/" + pattern + "?endpoint=" + endpoint})
+			splits, _, err := listing.Find(t.Context(), []string{"s3://" + bucket + "/" + pattern + "?endpoint=" + endpoint})
 			must(t, err)
 			for _, s := range splits {
 				for _, f := range s.Files {
@@ -157,14 +160,14 @@ func TestDirectoryBucketTables(t *testing.T) {
 	}
 	patterns := []string{"s3://" + directoryBucket + "/t/data?endpoint=" + endpoint}
 	g := &plan.Graph{Nodes: []plan.Node{{Kind: plan.Source, Source: &plan.Input{Patterns: patterns}}}}
-	if _, err := storage.Inputs(t.Context(), g, []plan.Stage{{}}); err != nil || continued.Load() > 0 {
+	if _, err := jobinput.Splits(t.Context(), g, []plan.Stage{{}}); err != nil || continued.Load() > 0 {
 		t.Errorf("listed %d further pages: %v", continued.Load(), err)
 	}
 	for i := range 3 * mockPage { // the proof needs all pages
 		must(t, c.Delete(t.Context(), fmt.Sprintf("t/_delta_log/0%d.txt", i)))
 		put(fmt.Sprintf("t/_delta_log/%020d.json", i))
 	}
-	_, err := storage.Inputs(t.Context(), g, []plan.Stage{{}})
+	_, err := jobinput.Splits(t.Context(), g, []plan.Stage{{}})
 	faulttest.Want(t, err, fault.Permanent, "Delta Lake", "00000000000000000000.json can't be read")
 }
 
@@ -217,9 +220,9 @@ func TestRequesterPays(t *testing.T) {
 	})
 	path := "s3://charges/out?endpoint=" + endpoint
 	roundTrip(t, path+"&requester_pays=true", uploadBytes)
-	_, _, err := storage.Find(t.Context(), []string{path})
+	_, _, err := listing.Find(t.Context(), []string{path})
 	faulttest.Want(t, err, fault.User, "requester_pays=true")
-	_, _, err = storage.Find(t.Context(), []string{path + "&requester_pays=true&anonymous=true"})
+	_, _, err = listing.Find(t.Context(), []string{path + "&requester_pays=true&anonymous=true"})
 	faulttest.Want(t, err, fault.Permanent, "leave out anonymous=true")
 }
 

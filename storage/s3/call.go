@@ -10,8 +10,8 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"fletch/internal/auth/catalogcreds"
-	"fletch/storage/object/retry"
-	"fletch/storage/object/transport"
+	"fletch/internal/files/object/retry"
+	"fletch/internal/files/object/transport"
 )
 
 // directoryConflict is versitygw's answer to a write if the key is a directory of its file system. It gives the same

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	"fletch/fault"
-	"fletch/storage/object"
+	"fletch/internal/files/object"
 )
 
 // matchForm is how a store wants the ETag in If-Match, for one kind of request. HTTP demands quotes, but some versions

@@ -10,10 +10,10 @@ import (
 	"fletch/fault"
 	"fletch/internal/commit/dirstore"
 	"fletch/internal/diag/faulttest"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/objecttest"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
-	"fletch/storage"
-	"fletch/storage/object"
-	"fletch/storage/object/objecttest"
 )
 
 // refusing returns a rule that gives one answer to the requests that match.
@@ -64,7 +64,7 @@ func TestFalseConditionKeepsItsQuotes(t *testing.T) {
 	if _, err := c.Put(t.Context(), "key", nil, object.Condition{Version: "1"}); !errors.Is(err, object.ErrChanged) {
 		t.Errorf("got %v", err)
 	}
-	if ignores, err := storage.IgnoresConditions(t.Context(), loc); ignores || err != nil {
+	if ignores, err := publish.IgnoresConditions(t.Context(), loc); ignores || err != nil {
 		t.Errorf("the probe says %t, %v", ignores, err)
 	}
 }
@@ -78,7 +78,7 @@ func TestProbeFindsRefusedConditions(t *testing.T) {
 		refusing(501, "NotImplemented", has("If-Match")),
 		refusing(400, "NotImplemented", has("If-None-Match")),
 	} {
-		_, err := storage.IgnoresConditions(t.Context(), plan.Location{Path: "s3://b/out?endpoint=" + serveMock(t, "b", rule)})
+		_, err := publish.IgnoresConditions(t.Context(), plan.Location{Path: "s3://b/out?endpoint=" + serveMock(t, "b", rule)})
 		if faulttest.Want(t, err, fault.Permanent, "If-Match"); !errors.Is(err, errors.ErrUnsupported) {
 			t.Errorf("%v does not stop a job", err)
 		}
@@ -99,7 +99,7 @@ func TestTableBucket(t *testing.T) {
 	c, err := open(t.Context(), "b", url.Values{"endpoint": {endpoint}})
 	must(t, err)
 	_, listed := c.List(t.Context(), "", object.Cursor{})
-	_, begun := storage.NewOutput("words-1-0", plan.Location{Path: "s3://b/out?endpoint=" + endpoint})
+	_, begun := publish.NewOutput("words-1-0", plan.Location{Path: "s3://b/out?endpoint=" + endpoint})
 	for _, err := range []error{listed, begun, c.Delete(t.Context(), "a", "b"), c.DeleteVersion(t.Context(), "a", "1")} {
 		if faulttest.Want(t, err, fault.Permanent, "another kind of bucket"); !errors.Is(err, errors.ErrUnsupported) {
 			t.Errorf("%v is not ErrUnsupported", err)
@@ -153,7 +153,7 @@ func TestProbeTakesAnyRefusalOfAFalseCondition(t *testing.T) {
 		return r.Header.Get("If-None-Match") != ""
 	}))
 	loc := plan.Location{Path: "s3://b/out?endpoint=" + endpoint}
-	if ignores, err := storage.IgnoresConditions(t.Context(), loc); ignores || err != nil {
+	if ignores, err := publish.IgnoresConditions(t.Context(), loc); ignores || err != nil {
 		t.Errorf("the probe says %t, %v", ignores, err)
 	}
 }

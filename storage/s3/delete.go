@@ -12,7 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/aws/smithy-go"
 
-	"fletch/storage/object"
+	"fletch/internal/files/object"
 )
 
 const (

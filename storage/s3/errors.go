@@ -13,7 +13,7 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"fletch/fault"
-	"fletch/storage/object"
+	"fletch/internal/files/object"
 )
 
 // The error codes for expired and for invalid credentials.

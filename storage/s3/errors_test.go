@@ -10,7 +10,7 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/diag/faulttest"
-	"fletch/storage/object"
+	"fletch/internal/files/object"
 )
 
 func list(t *testing.T, c *client) error {

@@ -11,8 +11,10 @@ import (
 	"time"
 
 	"fletch/internal/diag/failpoint"
+	"fletch/internal/files/leases"
+	"fletch/internal/files/listing"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 const (
@@ -24,12 +26,12 @@ const (
 func appendRun(t *testing.T, path, job, from, to string) error {
 	loc := plan.Location{Path: path, Suffix: ".txt", Mode: plan.Append, Lease: plan.MinLease}
 	loc.Update = &plan.Update{Commit: job + "-0", Run: job, Positions: []plan.Advance{{Source: "log", From: from, To: to}}}
-	o, err := storage.NewOutput(job+"-0", loc)
-	if errors.As(err, new(*storage.ReservedError)) {
-		if free, err := storage.TakeOver(t.Context(), loc); !free {
+	o, err := publish.NewOutput(job+"-0", loc)
+	if errors.As(err, new(*leases.ReservedError)) {
+		if free, err := publish.TakeOver(t.Context(), loc); !free {
 			return fmt.Errorf("the output is not free: %w", err)
 		}
-		o, err = storage.NewOutput(job+"-0", loc)
+		o, err = publish.NewOutput(job+"-0", loc)
 	}
 	if err != nil {
 		return err
@@ -52,7 +54,7 @@ func TestFrozenPublisher(t *testing.T) {
 		if _, err := failpoint.Open(); err != nil {
 			t.Fatal(err)
 		}
-		if err := appendRun(t, path, "frozen", "1", "2"); !errors.Is(err, storage.ErrNotStaged) {
+		if err := appendRun(t, path, "frozen", "1", "2"); !errors.Is(err, publish.ErrNotStaged) {
 			t.Fatalf("the frozen job ends with %v", err)
 		}
 		os.Exit(commitFailed) // before TestMain finds the connections of its client
@@ -82,7 +84,7 @@ func TestFrozenPublisher(t *testing.T) {
 		if err := appendRun(t, path, "last", "3", "4"); err != nil {
 			t.Error(err)
 		}
-		if _, found, err := storage.Find(t.Context(), []string{path}); err != nil || found.Bytes != int64(len("first\nnext\nlast\n")) {
+		if _, found, err := listing.Find(t.Context(), []string{path}); err != nil || found.Bytes != int64(len("first\nnext\nlast\n")) {
 			t.Errorf("%s has %+v: %v", path, found, err)
 		}
 	}

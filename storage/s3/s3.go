@@ -36,8 +36,8 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/auth/catalogcreds"
-	"fletch/storage/object"
-	"fletch/storage/object/transport"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/transport"
 )
 
 func init() {

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"testing"
 
-	"fletch/storage/object"
-	"fletch/storage/object/objecttest"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/objecttest"
 	"fletch/test/servers"
 )
 

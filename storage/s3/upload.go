@@ -11,8 +11,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"fletch/fault"
-	"fletch/storage/object"
-	"fletch/storage/object/retry"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/retry"
 )
 
 // Begin implements object.Client.

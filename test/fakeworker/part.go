@@ -2,8 +2,8 @@ package fakeworker
 
 import (
 	"fletch/api"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // WritePart writes a part of a sink with one row, as an executor does.
@@ -12,7 +12,7 @@ func WritePart(job *api.JobOrder, attempt string, sink, partition int, text stri
 	if err != nil {
 		return nil, err
 	}
-	o, err := storage.JoinOutput(storage.OutputID(job.GetJob(), sink), *graph.Nodes[sink].Sink)
+	o, err := publish.JoinOutput(publish.OutputID(job.GetJob(), sink), *graph.Nodes[sink].Sink)
 	if err != nil {
 		return nil, err
 	}

@@ -11,7 +11,7 @@ var layers = []layer{
 	{"runtime", "engine/coro internal/data/budget", ""},
 	{"plan", "internal/plan engine/plan", ""},
 	{"files", "internal/files", "plan"},
-	{"storage", "storage", "system plan files"},
+	{"storage", "storage " + fileAccess, "system plan files"},
 	{"shuffle", "shuffle", "system data runtime plan"},
 	{"exec", "engine/exec", "system data runtime plan"},
 	{"operators", "engine/internal", "system data runtime plan exec"},
@@ -52,11 +52,13 @@ var bans = []ban{
 	{"only the command line compiles jobs", "* -plugins -cmd -bench -test", "fletch/plugins/build fletch/plugins/source"},
 	{"pass a Config and return errors", "* -cmd -bench/cmd", "log$ github.com/urfave/cli"},
 	{"only tests use it", "* -test", "fletch/engine/internal/operator/optest fletch/internal/sys/vfs/memfs fletch/internal/plan/plantest"},
+	{"only tests use it", "* -test", "fletch/internal/sys/vfs/hookfs"},
 
 	// A job links only what it uses.
-	{"every job links it", "local shuffle$ storage$ storage/content worker/internal", "net google.golang.org/grpc github.com/hashicorp/raft"},
+	{"every job links it", "local shuffle$ storage$ worker/internal internal/files " + ofStores,
+		"net google.golang.org/grpc github.com/hashicorp/raft"},
 	{"it links TLS", inEveryJob, "fletch/internal/auth/trust fletch/internal/auth/catalogcreds fletch/internal/sys/kube"},
-	{optional, "client internal worker/internal", stores + " fletch/shuffle"},
+	{optional, "client internal worker/internal " + ofStores, stores + " fletch/shuffle"},
 	{optional, "engine connector/postgres", "fletch/local"},
 	{optional, "* -engine/agg/sketch " + jobs, "fletch/engine/agg/sketch github.com/axiomhq github.com/DataDog"},
 	{optional, "* -connector/postgres " + jobs, "fletch/connector/postgres github.com/jackc"},
@@ -72,9 +74,18 @@ const (
 	pure   = "master/state master/schedule master/lead internal/control/planlog internal/diag/joinrows internal/diag/vote"
 
 	// Every job links the protocol of stores, because it also commits outputs on file systems.
-	stores = "fletch/storage -fletch/storage$ -fletch/storage/object$ -fletch/storage/object/retry"
+	stores = `fletch/storage -fletch/storage$ fletch/internal/files/storagetest
+		fletch/internal/files/object -fletch/internal/files/object$ -fletch/internal/files/object/retry`
+	// ofStores are the exceptions that only the stores and tests link.
+	ofStores = "-internal/files/object/transport -internal/files/object/objecttest -internal/files/storagetest"
 
-	inEveryJob = "engine local shuffle$ storage$ storage/content worker/attempt worker/internal internal"
+	// fileAccess are the packages of internal/files that touch files. The others only encode and decide.
+	fileAccess = `internal/files/localfs internal/files/tempdir internal/files/provider internal/files/pathname
+		internal/files/content internal/files/glob internal/files/tablecheck internal/files/listing internal/files/jobinput
+		internal/files/partfile internal/files/dirmerge internal/files/leases internal/files/publish
+		internal/files/object internal/files/storagetest`
+
+	inEveryJob = "engine local shuffle$ storage$ worker/attempt worker/internal internal " + ofStores
 
 	impure = `fletch -fletch/fault -fletch/api -fletch/internal/text -fletch/internal/plan -fletch/internal/control/planlog
 		-fletch/master/state -fletch/master/schedule -fletch/master/lead -fletch/master/view

@@ -116,21 +116,21 @@ var planted = []file{
 	{"internal/files/consumed/copy.go", []safeguard{
 		{"a compaction undoes an append", `case «head.Replaces != hashOf(m)»:`, "false", overtaken},
 	}},
-	{"storage/part.go", []safeguard{
-		{"a part is not synced", `err = «w.file.Sync()»`, "nil", simulator},
+	{"internal/files/partfile/writer.go", []safeguard{
+		{"a part is not synced", `err = «w.File.Sync()»`, "nil", simulator},
 	}},
-	{"storage/folder.go", []safeguard{
+	{"internal/files/provider/folder.go", []safeguard{
 		{"the record is not synced", `err = «file.File.Sync()»`, "nil", simulator},
 	}},
-	{"storage/output_dir.go", []safeguard{
+	{"internal/files/publish/dir.go", []safeguard{
 		{"the manifest is not synced", `err = «f.Sync()»`, "nil", simulator},
 		{"the names of parts are not synced", `return «durable.SyncDir(ready)»`, "nil", simulator},
-		{"the output's name is not synced", `«syncUp(filepath.Dir(o.path), o.synced)»`, "nil", simulator},
+		{"the output's name is not synced", `«localfs.SyncUp(filepath.Dir(o.path), o.synced)»`, "nil", simulator},
 	}},
-	{"storage/output_lock.go", []safeguard{
+	{"internal/files/publish/lock.go", []safeguard{
 		{"a frozen publisher is not fenced", `if «len(rivals) == 0» && `, "true", simulator},
 	}},
-	{"storage/object/publish.go", []safeguard{
+	{"internal/files/object/publish.go", []safeguard{
 		{"a first manifest replaces another", `Condition{Absent: «version == ""», Version`, "false", simulator},
 	}},
 }

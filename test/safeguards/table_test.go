@@ -152,10 +152,10 @@ var table = []file{
 	{"shuffle/spill/reader.go", []safeguard{
 		{"a run that lacks rows", `if «r.rows != r.run.rows» {`, "false", "TestLostRows"},
 	}},
-	{"storage/part.go", []safeguard{
-		{"fsync of a part", `err = «w.file.Sync()»`, "nil", "TestOutputIsSyncedStepByStep TestLocalOutputIsSynced TestPartOnFailingDisk"},
+	{"internal/files/partfile/writer.go", []safeguard{
+		{"fsync of a part", `err = «w.File.Sync()»`, "nil", "internal/files/publish.TestOutputIsSyncedStepByStep internal/files/publish.TestLocalOutputIsSynced internal/files/publish.TestPartOnFailingDisk"},
 	}},
-	{"storage/folder.go", []safeguard{
+	{"internal/files/provider/folder.go", []safeguard{
 		{"fsync of saved results", `err = «file.File.Sync()»`, "nil", "worker/internal/saved.TestIsSynced"},
 		{"fsync of their name", `return f.explain(«f.sync()»)`, "nil", "worker/internal/saved.TestIsSynced"},
 		{"fsync of their directories", `if err = «durable.SyncDir(filepath.Dir(dir))»; errors.Is`, "nil", "worker/internal/saved.TestIsSynced"},
@@ -166,85 +166,87 @@ var table = []file{
 	{"worker/internal/saved/segment.go", []safeguard{
 		{"results of other types", `case «p.types != s.types»:`, "false", "TestRefusesOtherSegments"},
 	}},
-	{"storage/shared.go", []safeguard{
+	{"internal/files/publish/shared.go", []safeguard{
 		{"fsync of a part's name", `return «durable.SyncDir(filepath.Dir(f.Name()))»`, "nil", "TestOutputIsSyncedStepByStep"},
-		{"fsync of a reservation", `if err := «syncUp(r.outer, synced)»; err != nil {`, "nil", "TestOutputIsSyncedStepByStep"},
+		{"fsync of a reservation", `if err := «localfs.SyncUp(r.outer, synced)»; err != nil {`, "nil", "TestOutputIsSyncedStepByStep"},
 	}},
-	{"storage/disk.go", []safeguard{
+	{"internal/files/localfs/file.go", []safeguard{
 		{"an output that appeared", `err := «vfs.Rename(from, to, vfs.NoReplace)»`, "vfs.Rename(from, to, vfs.Replace)",
-			"TestOutput/directory_replaces_nothing_that_appeared"},
+			"internal/files/publish.TestOutput/directory_replaces_nothing_that_appeared"},
 		{"a part that is there, where renames replace", `} else if «taken» {`, "false",
-			"TestPublishReplacesNoPart/no_hard_links"},
+			"internal/files/publish.TestPublishReplacesNoPart/no_hard_links"},
 	}},
-	{"storage/output_dir.go", []safeguard{
+	{"internal/files/publish/dir.go", []safeguard{
 		{"fsync of the manifest", `err = «f.Sync()»`, "nil", "TestOutputIsSyncedStepByStep"},
 		{"fsync of an output before it appears", `return «durable.SyncDir(ready)»`, "nil", "TestOutputIsSyncedStepByStep"},
-		{"fsync of an output's name", `if err := «syncUp(filepath.Dir(o.path), o.synced)»; err != nil {`, "nil", "TestOutputIsSyncedStepByStep"},
+		{"fsync of an output's name", `if err := «localfs.SyncUp(filepath.Dir(o.path), o.synced)»; err != nil {`, "nil", "TestOutputIsSyncedStepByStep"},
 		{"readers that still list what was replaced", `err == nil && «len(swaps) > 0» {`, "false", "TestReaderFinishesItsList"},
 		{"another job's output", `return «bytes.Equal(m.Encode(), own.Encode())», err`, "true", "TestOutput/directory_lets_one_of_two_jobs_win"},
 		{"an output that a cluster's job has reserved", `} else if «holder != ""» {`, "false", "TestStageReserves"},
 	}},
-	{"storage/output_swap.go", []safeguard{
+	{"internal/files/publish/swap.go", []safeguard{
 		{"another output than when the job began", `if err == nil && «is != string(was)» {`, "false", "TestReplacesWhatWasThere/another_output"},
 		{"parts that another process has added", `o.loc.Mode == plan.Append && «o.isIn(m)» {`, "false", "TestAppendAfterAnotherMaster"},
 		{"parts of another format", `if err = «checkCompatible(path, loc)»; err == nil {`, "nil", "TestAppendOtherParts"},
 		{"a file system that can't exchange directories", `err = «probeSwap(staging, path, loc.Mode)»`, "nil", "TestSwapOnSimpleFileSystem"},
 	}},
-	{"storage/output_lock.go", []safeguard{
+	{"internal/files/publish/lock.go", []safeguard{
 		{"a job that stalls with the lock", `if «len(rivals) == 0» && `, "true", "TestStalledJobKeepsTheLock"},
 		{"a job that has gone on while another one had the lock", `«!previous.Marked()»`, "true", "TestLockHolderNoticesABypass"},
 		{"a frozen publisher of the same job", `if «swaps[dir] || dir == ready» {`, "true",
 			"TestFrozenPublisherIsFenced"},
 	}},
-	{"storage/staging_lease.go", []safeguard{
-		{"keeping what is being taken over", `«expired» || err != nil {`, "false", "TestKeepOrEvict"},
-		{"a sweep of what is pinned", `return «vfs.RemoveAll(filepath.Join(s.dir, lockName))»`, "nil", "TestKeptByADeadProcess"},
+	{"internal/files/publish/staging_lease.go", []safeguard{
+		{"a sweep of what is pinned", `return «vfs.RemoveAll(filepath.Join(s.dir, tempdir.LockName))»`, "nil", "TestKeptByADeadProcess"},
 	}},
-	{"storage/object/abort.go", []safeguard{
+	{"internal/files/leases/file.go", []safeguard{
+		{"keeping what is being taken over", `} else if «expired» {`, "false", "internal/files/publish.TestKeepOrEvict"},
+	}},
+	{"internal/files/object/abort.go", []safeguard{
 		{"a takeover of what is pinned", `if «holder.Pinned && o.evicts» {`, "false", "TestInterleavings/keeper,evictor"},
 	}},
-	{"storage/object/lease.go", []safeguard{
+	{"internal/files/object/lease.go", []safeguard{
 		{"a renewal after the end of its job", `return o.wrap(«o.client.Delete(ctx, key)»)`, "nil", "TestInterleavings/publisher,renewer,clean-up"},
 	}},
 	{"internal/sys/vfs/os_file.go", []safeguard{
-		{"a job that has gone on without the lock", `return «platform.Marked(f.Fd())» }`, "false", "storage.TestAppendBypassesAScriptsLock"},
+		{"a job that has gone on without the lock", `return «platform.Marked(f.Fd())» }`, "false", "internal/files/publish.TestAppendBypassesAScriptsLock"},
 	}},
 	{"internal/files/consumed/change.go", []safeguard{
-		{"a list that another job has changed", `case «BaseOf(m) != c.Base» || `, "false", "storage.TestConsumeLosesTheRename"},
+		{"a list that another job has changed", `case «BaseOf(m) != c.Base» || `, "false", "internal/files/jobinput.TestConsumeLosesTheRename"},
 	}},
-	{"storage/output_late_files.go", []safeguard{
-		{"files that others add meanwhile", `err := «m.apply()»;`, "nil", "TestAppendKeepsWhatOthersAdd"},
+	{"internal/files/publish/late_files.go", []safeguard{
+		{"files that others add meanwhile", `err := «m.Apply()»;`, "nil", "TestAppendKeepsWhatOthersAdd"},
 		{"files of an output that was replaced since", `«m.Job == s.job» || `, "true",
 			"TestResumedAppendRestoresNothing/replaced"},
 		{"a merge that is complete", `«merged» || failed`, "false", "TestRemovalOfStagingIsNotMerged"},
 	}},
-	{"storage/directory_parts.go", []safeguard{
+	{"internal/files/publish/directory_parts.go", []safeguard{
 		{"the list of an empty result", `if p.Files == 0 && «p.CRC32C == 0» {`, "true", "TestStalePublisherOfNothing"},
-		{"a damaged list", `if is := crc32.Checksum(text, castagnoli); «is != p.CRC32C» {`, "false", "TestDirectoriesAreChecked"},
+		{"a damaged list", `if is := crc32.Checksum(text, localfs.Castagnoli); «is != p.CRC32C» {`, "false", "TestDirectoriesAreChecked"},
 		{"a directory outside of the output", `if !nameForm.MatchString(p.Part.Name) || «!filepath.IsLocal(p.Directory)» {`, "false", "TestDirectoriesAreChecked"},
 	}},
-	{"storage/previous.go", []safeguard{
+	{"internal/files/publish/previous.go", []safeguard{
 		{"the root of a file system", `if «vfs.IsMountPoint(path)» {`, "false", "TestSwapRefuses"},
 		{"a directory that no job has written", `if «mode == plan.Replace && !complete» {`, "false", "TestSwapRefuses"},
 		{"a file that no job has written", `case !e.Type().IsRegular(), «mode == plan.Replace && !manifest.IsReplaceable(e.Name())»:`, "false",
 			"TestSwapRefuses TestReplacesWhatWasThere/a_strange_file"},
 	}},
-	{"storage/object/reserve.go", []safeguard{
+	{"internal/files/object/reserve.go", []safeguard{
 		{"two jobs that reserve an output", `text, Condition{Absent: «true»}`, "false", "TestOneReserves"},
 	}},
-	{"storage/object/publish.go", []safeguard{
+	{"internal/files/object/publish.go", []safeguard{
 		{"a manifest that has appeared", `text, Condition{Absent: «version == ""», Version`, "false", "TestLateManifest"},
 		{"an output that another master has aborted", `if _, _, held := o.held(ctx); «errors.Is(held, errEnded)» {`, "false", "TestAbortedMeanwhile"},
 	}},
-	{"storage/object/clean.go", []safeguard{
+	{"internal/files/object/clean.go", []safeguard{
 		{"an abort during a commit without parts", `|| «holder.Empty»)`, "false", "TestInterleavings/owner,evictor,next"},
 		{"an abort during the first commit", `«holder.Decided == nil» || version != ""`, "true", "TestDeathBeforeFirstManifest"},
 		{"the quarantine of a process that died after publishing", `if err := «o.publishQuarantine(ctx, m)»; err != nil {`, "nil", "TestErrorsSayWhatIsPublished"},
 	}},
-	{"storage/object/quarantine.go", []safeguard{
+	{"internal/files/object/quarantine.go", []safeguard{
 		{"the upload of a stale publisher", `return «o.abandon(ctx, uploads)»`, "nil", "TestInterleavings"},
 	}},
-	{"storage/object/upload.go", []safeguard{
+	{"internal/files/object/upload.go", []safeguard{
 		{"a part that is committed after the end of its job", `return «held()»`, "nil", "TestLateAttempt"},
 	}},
 	{"internal/commit/dirclient/turn.go", []safeguard{
@@ -255,22 +257,22 @@ var table = []file{
 		{"a name that is not synced yet", `«c.sync(filepath.Dir(c.path(key)))»`, "error(nil)", "TestWhatIsSeenIsDurable"},
 		{"a cached lookup", `«c.refresh(filepath.Dir(c.path(key)))»`, "error(nil)", "TestCachedAbsence"},
 	}},
-	{"storage/object/parts.go", []safeguard{
+	{"internal/files/object/parts.go", []safeguard{
 		{"a damaged part", `«o.checkSum(p.Name, p, crc32.Checksum(c.Content, castagnoli))»`, "nil", "TestWrongParts"},
 		{"a part of another length", `if «c.Bytes != p.Bytes» {`, "false", "TestWrongParts"},
 	}},
-	{"storage/staging.go", []safeguard{
+	{"internal/files/publish/staging.go", []safeguard{
 		{"an output that another job has reserved", `} else if «holder != "" && holder != s.job» {`, "false",
 			"TestStageReserves"},
 	}},
-	{"storage/output_place.go", []safeguard{
+	{"internal/files/publish/place.go", []safeguard{
 		{"a part of another length", `if «found.Size() != p.Bytes» {`, "false", "TestOutput/directory_refuses_wrong_parts"},
 		{"a damaged part", `if «n != p.Bytes || sum.Sum32() != p.CRC32C» {`, "false", "TestPublishChecksWhatItFinds"},
 		{"another attempt's part", `case «vfs.SameFile(part, there)»:`, "true", "TestPublishReplacesNoPart"},
 	}},
-	{"storage/locked_dir.go", []safeguard{
-		{"a living owner's directory", `if locked, err := lock.TryLock(); «!locked» {`, "false", "TestOutputSweepsTheDead"},
-		{"a directory that was half removed", `if «vfs.Rename(o.dir, dead, vfs.Replace) != nil» {`, "true", "TestHalfRemoved"},
+	{"internal/files/tempdir/locked_dir.go", []safeguard{
+		{"a living owner's directory", `if locked, err := lock.TryLock(); «!locked» {`, "false", "internal/files/publish.TestOutputSweepsTheDead"},
+		{"a directory that was half removed", `if «vfs.Rename(o.Dir, dead, vfs.Replace) != nil» {`, "true", "TestHalfRemoved"},
 	}},
 	{"internal/sys/durable/durable.go", []safeguard{
 		{"a damaged identity, term or vote", `if «sum != checksumLine(text)» {`, "false",
@@ -278,7 +280,7 @@ var table = []file{
 		{"fsync of an identity, a term or a vote", `err = «f.Sync()»`, "nil",
 			"TestIsSynced master/replica.TestIdentityIsSynced master/replica.TestLogIsSynced worker.TestIdentityIsSynced"},
 		{"fsync of its name", `return «SyncDir(filepath.Dir(path))»`, "nil", "TestIsSynced"},
-		{"fsync of a directory", `err = «sync(d)»`, "nil", "TestIsSynced storage.TestOutputIsSyncedStepByStep"},
+		{"fsync of a directory", `err = «sync(d)»`, "nil", "TestIsSynced internal/files/publish.TestOutputIsSyncedStepByStep"},
 	}},
 	{"master/replica/meta.go", []safeguard{
 		{"a log whose list of files is gone", `return m.Log, «mustBeNew(dir)»`, "nil", "TestMissingMeta"},

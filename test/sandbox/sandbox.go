@@ -25,7 +25,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/storage"
+	"fletch/internal/files/tempdir"
 )
 
 // The test program starts itself twice:
@@ -56,7 +56,7 @@ func Enter() (code int, inside bool, err error) {
 
 func outside() (code int, err error) {
 	// All files are in one directory, which the next run removes if this one is killed.
-	dir, release, err := storage.TempDir("")
+	dir, release, err := tempdir.New("")
 	if err != nil {
 		return 0, err
 	}

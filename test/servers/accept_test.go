@@ -8,12 +8,12 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/diag/faulttest"
+	"fletch/internal/files/publish"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
-	"fletch/storage"
 	_ "fletch/storage/az"
 	_ "fletch/storage/gs"
 	_ "fletch/storage/s3"
-	"fletch/storage/storagetest"
 	"fletch/test/servers"
 )
 
@@ -42,7 +42,7 @@ func TestAcceptance(t *testing.T) {
 func TestChangedName(t *testing.T) {
 	s := servers.S3(t)
 	// The process keeps its client for a bucket, and another test's server had the same one.
-	err := storage.Stage("words-1f-0", plan.Location{Path: "s3://" + s.Bucket + "/dir//out?endpoint=" + s.Endpoint})
+	err := publish.Stage("words-1f-0", plan.Location{Path: "s3://" + s.Bucket + "/dir//out?endpoint=" + s.Endpoint})
 	faulttest.Want(t, err, fault.Permanent, "dir//out", "this store changes names that have //")
 	if err := s.Left(); err != nil {
 		t.Error(err)

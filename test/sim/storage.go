@@ -10,7 +10,7 @@ import (
 	"fletch/internal/plan"
 )
 
-// storage has the outputs of jobs. All workers see them under the same names. It keeps the promises of package storage for
+// storage has the outputs of jobs. All workers see them under the same names. It keeps the promises of package publish for
 // shared outputs.
 type storage struct {
 	outputs map[string]*output // by job and sink

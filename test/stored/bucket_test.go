@@ -16,7 +16,7 @@ import (
 	"strings"
 	"sync"
 
-	"fletch/storage/object"
+	"fletch/internal/files/object"
 )
 
 // bucket is an object.Client that keeps everything in a file of the working directory. Unlike objecttest.Memory, its

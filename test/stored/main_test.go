@@ -12,8 +12,8 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/engine"
+	"fletch/internal/files/object"
 	"fletch/local"
-	"fletch/storage/object"
 )
 
 // jobVariable makes the test binary the program of one of the jobs.

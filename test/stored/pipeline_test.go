@@ -13,8 +13,8 @@ import (
 	"fletch/format/jsonio"
 	"fletch/format/sink"
 	sourceopt "fletch/format/source"
+	"fletch/internal/files/object"
 	"fletch/local"
-	"fletch/storage/object"
 	"fletch/test/stored/internal/fixture"
 )
 

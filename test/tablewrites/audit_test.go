@@ -14,8 +14,8 @@ import (
 	"fletch/engine"
 	"fletch/engine/exec"
 	"fletch/format/sink"
+	"fletch/internal/files/object"
 	"fletch/internal/plan"
-	"fletch/storage/object"
 )
 
 const stateKey = "state"

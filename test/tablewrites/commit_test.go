@@ -13,8 +13,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/format/delta"
 	"fletch/format/sink"
+	"fletch/internal/files/object"
 	"fletch/local"
-	"fletch/storage/object"
 )
 
 func TestModes(t *testing.T) {

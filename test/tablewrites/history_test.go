@@ -19,8 +19,8 @@ import (
 	"fletch/format/iceberg"
 	"fletch/format/jsonio"
 	"fletch/format/source"
+	"fletch/internal/files/object"
 	"fletch/local"
-	"fletch/storage/object"
 )
 
 // history is a table that named runs fill with new files. It measures the requests to its store and catalog.

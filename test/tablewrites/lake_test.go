@@ -23,9 +23,9 @@ import (
 	"fletch/format/delta"
 	"fletch/format/iceberg"
 	"fletch/format/sink"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/objecttest"
 	"fletch/local"
-	"fletch/storage/object"
-	"fletch/storage/object/objecttest"
 )
 
 var (

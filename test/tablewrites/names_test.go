@@ -11,9 +11,9 @@ import (
 	"fletch/engine/exec"
 	"fletch/format/iceberg"
 	"fletch/format/sink"
+	"fletch/internal/files/listing"
+	"fletch/internal/files/object"
 	"fletch/local"
-	"fletch/storage"
-	"fletch/storage/object"
 )
 
 func TestEscapesInURLs(t *testing.T) {
@@ -24,7 +24,7 @@ func TestEscapesInURLs(t *testing.T) {
 		at("/a b").add("a1")
 		at("/a%20b/").add("a2")
 		at("/a%20b").expect("a1 a2")
-		if format := must(storage.TableFormat(t.Context(), l.root)); format != "delta" {
+		if format := must(listing.TableFormat(t.Context(), l.root)); format != "delta" {
 			t.Errorf("%s has the format %q", l.root, format)
 		}
 		at("/a%2520b").add("b1") // from now on, the literal table exists

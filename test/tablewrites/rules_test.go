@@ -10,8 +10,8 @@ import (
 	"fletch/engine"
 	"fletch/format/parquetio"
 	"fletch/format/sink"
+	"fletch/internal/files/object"
 	"fletch/local"
-	"fletch/storage/object"
 )
 
 // foreign returns a Delta Lake table with writer features, properties, and metadata of the column n. Its columns have physical names.

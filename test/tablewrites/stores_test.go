@@ -19,10 +19,10 @@ import (
 	"fletch/format/iceberg"
 	"fletch/format/jsonio"
 	"fletch/format/sink"
+	"fletch/internal/files/object"
 	"fletch/internal/sys/disktest"
 	"fletch/local"
 	"fletch/report"
-	"fletch/storage/object"
 )
 
 func (l *lake) ignoreConditions() { l.ThirdParty, l.IgnoresAbsent, l.IgnoresVersion = true, true, true }

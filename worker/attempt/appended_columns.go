@@ -9,8 +9,8 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/internal/files/columns"
+	"fletch/internal/files/listing"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // columnComparer is the writer of a format with columns: see fletch/format/internal/drift.
@@ -60,7 +60,7 @@ func compareWithLatest(ctx context.Context, g *plan.Graph, sink int, writer colu
 		redone = g.Run.ID
 	}
 	output, _ := plan.SplitOptions(to.Path)
-	part, err := storage.OpenLatestPart(ctx, to, redone)
+	part, err := listing.OpenLatestPart(ctx, to, redone)
 	if err != nil {
 		return fmt.Errorf("compare the columns with those of %s: %w", output, err)
 	}

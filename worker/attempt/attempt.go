@@ -15,9 +15,9 @@ import (
 	"fletch/fault"
 	"fletch/internal/coord/ratelimit"
 	"fletch/internal/data/budget"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
 	"fletch/shuffle"
-	"fletch/storage"
 )
 
 // Job holds what all attempts of one job share. Its exported fields must not change while attempts run.
@@ -25,7 +25,7 @@ type Job struct {
 	Program exec.Program           // reordered for the stages, as Graph is
 	Graph   *plan.Graph            // as it is listed; needed only for the orders of tasks
 	Stages  []plan.Stage           // with their partitions
-	Outputs map[int]storage.Output // by sink of files
+	Outputs map[int]publish.Output // by sink of files
 	SinkID  func(sink int) string  // of a connector
 	Shuffle *shuffle.Store
 	// Pool is the memory of this process. An attempt waits for a seat in it before it does anything.

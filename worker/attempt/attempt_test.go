@@ -24,11 +24,11 @@ import (
 	"fletch/fault"
 	"fletch/format/textio"
 	"fletch/internal/data/budget"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
 	"fletch/internal/plan/planner"
 	"fletch/internal/plan/planner/current"
 	"fletch/shuffle"
-	"fletch/storage"
 	"fletch/worker/attempt"
 )
 
@@ -65,14 +65,14 @@ func newBench(t *testing.T, job *engine.Job, partitions int) *bench {
 	}
 	checked := memory.NewCheckedAllocator(memory.NewGoAllocator())
 	b.job = &attempt.Job{
-		Program: job.Program(), Stages: stages, Shuffle: store, Memory: checked, Outputs: map[int]storage.Output{},
+		Program: job.Program(), Stages: stages, Shuffle: store, Memory: checked, Outputs: map[int]publish.Output{},
 		Pool: budget.NewPool(16<<20, 1, 1), TempDir: b.temp, MaxLineBytes: 1 << 20,
 	}
 	for _, n := range graph.Nodes {
 		if n.Kind != plan.Sink {
 			continue
 		}
-		out, err := storage.NewOutput("job", *n.Sink)
+		out, err := publish.NewOutput("job", *n.Sink)
 		if err != nil {
 			t.Fatal(err)
 		}

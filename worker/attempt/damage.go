@@ -12,8 +12,9 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
+	"fletch/internal/files/pathname"
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // When a reader finds damage, records of the file have gone downstream, so the run is discarded. A separate run, the inspection, then reads
@@ -124,7 +125,7 @@ func (r *run) inspectFile(root *exec.Operator, file plan.FileRange) (damage *exe
 
 // checkUnchanged returns an error if a file only seems damaged because it is being written.
 func (r *run) checkUnchanged(in plan.FileRange) error {
-	file, err := storage.OpenRange(r.task.Context, in)
+	file, err := provider.OpenRange(r.task.Context, in)
 	if err != nil {
 		return err
 	}
@@ -176,7 +177,7 @@ func (r *run) quarantineFile(root *exec.Operator, id plan.RecordID, file plan.Fi
 	if root.Source.OnlyNew {
 		r.task.Warnings.Add(root.ID, fmt.Sprintf("%v: quarantined files count as consumed: to have one read again, in full, give its repaired copy a new name", root))
 	}
-	path, err := storage.Absolute(file.Path)
+	path, err := pathname.Absolute(file.Path)
 	if err != nil {
 		return err
 	}

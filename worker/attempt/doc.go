@@ -3,7 +3,7 @@
 //
 //	split of a source --> format's Reader --+                                +--> shuffle.Port   (one file a task)
 //	                                        +--> exec.Program.Run: the -->---+
-//	blocks of an exchange --> shuffle.Reader +   stage's fused operators      +--> format's Writer --> storage.PartWriter
+//	blocks of an exchange --> shuffle.Reader +   stage's fused operators      +--> format's Writer --> partfile.Writer
 //	(partition by partition)                             ^                         (one part a partition)
 //	                                                     |
 //	blocks of side inputs, each exchange in full --> exec.Task.SideInput

@@ -11,8 +11,8 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/internal/data/mergesort"
+	"fletch/internal/files/pathname"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // failedList holds any number of lines of the quarantine, and sorts them by file and offset. Most arrive in that order, and make one run.
@@ -38,7 +38,7 @@ func (e entry) line() []byte      { return e[entryHead+len(e.key()):] }
 func (l *failedList) add(f *exec.FailedRecord) error {
 	if f.File != l.file {
 		l.file, l.absolute = f.File, f.File
-		if path, err := storage.Absolute(f.File); err == nil && f.File != "" {
+		if path, err := pathname.Absolute(f.File); err == nil && f.File != "" {
 			l.absolute = path
 		}
 	}

@@ -13,9 +13,10 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/engine/exec"
+	"fletch/internal/files/partfile"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
 	"fletch/internal/plan/where"
-	"fletch/storage"
 )
 
 // files is a part that is a list of files. Each directory has a file, and gets another one when that reaches the target size or
@@ -24,10 +25,10 @@ type files struct {
 	run      *run
 	sink     int
 	location *plan.Location
-	parts    *storage.DirectoryParts
+	parts    *publish.DirectoryParts
 
-	directory string              // of the open file
-	file      *storage.PartWriter // nil if none is open
+	directory string           // of the open file
+	file      *partfile.Writer // nil if none is open
 	writer    exec.Writer
 	rows      int64   // of the open file
 	shrinks   float64 // how much of what a full file's writer had buffered has reached the file
@@ -39,7 +40,7 @@ const noDirectory = "."
 
 // openFiles begins a part that is a list of files.
 func (r *run) openFiles(sink, partition int, to *plan.Location) sinkPart {
-	f := &files{run: r, sink: sink, location: to, parts: storage.NewDirectoryParts(r.job.Outputs[sink], r.spec.Name, partition), shrinks: 1}
+	f := &files{run: r, sink: sink, location: to, parts: publish.NewDirectoryParts(r.job.Outputs[sink], r.spec.Name, partition), shrinks: 1}
 	r.parts = append(r.parts, f)
 	return f
 }

@@ -9,8 +9,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/fault"
+	"fletch/internal/files/jobinput"
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // judgeNotes fails or warns if the run has not read all that its files hold. It must precede the commit of the run's
@@ -42,7 +43,7 @@ func (r *run) checkLastLines() error {
 	}
 	return r.block(func() error {
 		for _, f := range files {
-			if err := storage.CheckLastLine(r.task.Context, f.File, f.End); err != nil {
+			if err := provider.CheckLastLine(r.task.Context, f.File, f.End); err != nil {
 				r.cutLine = true
 				return fmt.Errorf("%v: %w", root, err)
 			}
@@ -64,7 +65,7 @@ func (r *run) checkUnread() error {
 	}
 	return r.block(func() error {
 		for _, file := range slices.Sorted(maps.Keys(unread)) {
-			copied, replaced, others, err := storage.CopiedPart(r.job.Graph, root.ID, file)
+			copied, replaced, others, err := jobinput.CopiedPart(r.job.Graph, root.ID, file)
 			isLost := func(column string) bool { return !r.job.anyReads(others, column) }
 			lacks := fmt.Sprintf("%v: the record type has no field for %s", root, quoteColumns(unread[file]))
 			switch {

@@ -12,8 +12,8 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/engine/exec"
+	"fletch/internal/files/partfile"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // sinkPart is a part of a sink that is being written: a port that encodes batches into files, or passes them to a connector.
@@ -31,7 +31,7 @@ type sinkPart interface {
 type part struct {
 	run    *run
 	sink   int
-	file   *storage.PartWriter
+	file   *partfile.Writer
 	writer exec.Writer
 	done   *coro.Future[plan.Part] // nil until the commit has begun
 }
@@ -60,7 +60,7 @@ func (r *run) openPart(sink, partition int) (sinkPart, error) {
 }
 
 // newWriter begins to encode a file of a sink.
-func (r *run) newWriter(sink int, file *storage.PartWriter) (exec.Writer, error) {
+func (r *run) newWriter(sink int, file *partfile.Writer) (exec.Writer, error) {
 	writer, err := r.job.Program[sink].Encode(r.task, file)
 	if err != nil {
 		return nil, err

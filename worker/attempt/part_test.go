@@ -19,24 +19,25 @@ import (
 	"fletch/engine/coro"
 	"fletch/internal/coord/backoff"
 	"fletch/internal/data/budget"
+	"fletch/internal/files/partfile"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
 	"fletch/shuffle"
-	"fletch/storage"
 	"fletch/worker/attempt"
 )
 
 // slowOutput is an output whose files take long to sync.
 type slowOutput struct {
-	storage.Output
+	publish.Output
 	sync func(ctx context.Context, partition int) error
 	open atomic.Int32
 }
 
 var errSync = errors.New("the sync fails")
 
-func (o *slowOutput) Create(attempt string, partition int) (*storage.PartWriter, error) {
+func (o *slowOutput) Create(attempt string, partition int) (*partfile.Writer, error) {
 	o.open.Add(1)
-	return storage.NewPartWriter(&slowFile{Writer: io.Discard, ctx: context.Background(), output: o, partition: partition}, attempt, partition), nil
+	return partfile.NewWriter(&slowFile{Writer: io.Discard, ctx: context.Background(), output: o, partition: partition}, attempt, partition), nil
 }
 
 type slowFile struct {

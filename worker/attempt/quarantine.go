@@ -15,8 +15,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/commit/checkpoint"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // findings is what the earlier runs of an attempt have found, and the next one leaves out.
@@ -83,7 +83,7 @@ func (r *run) openQuarantine() error {
 			}
 		}
 		for _, p := range r.orders.Skip {
-			if err := storage.ReadQuarantine(t.Context, r.job.Outputs[p.Sink], &r.skip, p); err != nil {
+			if err := publish.ReadQuarantine(t.Context, r.job.Outputs[p.Sink], &r.skip, p); err != nil {
 				return err
 			}
 		}

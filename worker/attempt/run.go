@@ -16,12 +16,12 @@ import (
 	"fletch/engine/exec"
 	"fletch/internal/data/budget"
 	"fletch/internal/diag/failpoint"
+	"fletch/internal/files/provider"
 	"fletch/internal/files/readnotes"
 	"fletch/internal/plan"
 	"fletch/internal/sys/machine"
 	"fletch/shuffle"
 	"fletch/shuffle/spill"
-	"fletch/storage"
 )
 
 // run is one run of an attempt, which has one at a time. It reads all of the task's input.
@@ -381,7 +381,7 @@ func (r *run) commit() (plan.Result, error) {
 	if r.blocks != nil {
 		m.WriteNanos = max(0, m.WriteNanos-r.blocks.Metrics().SpillWaitNanos) // the ports waited for the directory
 	}
-	result.Counters = addCounters(addCounters(result.Counters, r.reused), storage.Bill())
+	result.Counters = addCounters(addCounters(result.Counters, r.reused), provider.Bill())
 	if text := r.job.Ledger.Warning(); text != "" {
 		r.task.Warnings.Add(r.stage.Root, text)
 	}

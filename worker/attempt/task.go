@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"fletch/engine/exec"
+	"fletch/internal/files/provider"
 	"fletch/internal/files/readnotes"
 	"fletch/internal/plan"
-	"fletch/storage"
 	"fletch/worker/internal/saved"
 )
 
@@ -75,7 +75,7 @@ func (a *attempt) readContext() context.Context {
 	if split == nil {
 		return a.ctx
 	}
-	ctx := storage.Expect(a.ctx, split.Files)
+	ctx := provider.Expect(a.ctx, split.Files)
 	if slices.ContainsFunc(split.Files, func(f plan.FileRange) bool { return f.Whole }) {
 		ctx = readnotes.CountBytes(ctx, &a.spec.Progress.FileBytes)
 	}

@@ -40,7 +40,7 @@ type deniedError struct {
 	why string
 }
 
-// permissionAdvice matches the advice of package storage for a denied access. No permission overrides the sandbox.
+// permissionAdvice matches the advice of package provider for a denied access. No permission overrides the sandbox.
 var permissionAdvice = regexp.MustCompile(`: grant the permission[^:]*`)
 
 func (e *deniedError) Error() string {

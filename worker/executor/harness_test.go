@@ -19,10 +19,11 @@ import (
 
 	"fletch/api"
 	"fletch/engine"
+	"fletch/internal/files/listing"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
 	"fletch/internal/plan/planner"
 	"fletch/internal/plan/planner/current"
-	"fletch/storage"
 )
 
 func TestMain(m *testing.M) {
@@ -292,7 +293,7 @@ func planned(t *testing.T, graph *plan.Graph, args []string) *work {
 	facts := plan.Facts{Splits: map[int][]plan.Split{}, Partitions: 3}
 	source := w.graph.Nodes[stages[0].Root].Source
 	if len(source.Patterns) > 0 {
-		packed, err := storage.Splits(t.Context(), source.Patterns)
+		packed, err := listing.Splits(t.Context(), source.Patterns)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -317,7 +318,7 @@ func (w *work) stage(t *testing.T) {
 	t.Helper()
 	for i := range w.graph.Nodes {
 		if n := &w.graph.Nodes[i]; n.Kind == plan.Sink {
-			if err := storage.Stage(fmt.Sprintf("job-%d", n.ID), *n.Sink); err != nil {
+			if err := publish.Stage(fmt.Sprintf("job-%d", n.ID), *n.Sink); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -326,7 +327,7 @@ func (w *work) stage(t *testing.T) {
 
 func (w *work) publish(t *testing.T, sink int, parts []plan.Part) {
 	t.Helper()
-	o, err := storage.AdoptOutput(fmt.Sprintf("job-%d", sink), *w.graph.Nodes[sink].Sink)
+	o, err := publish.AdoptOutput(fmt.Sprintf("job-%d", sink), *w.graph.Nodes[sink].Sink)
 	if err == nil {
 		err = o.Publish(parts)
 	}

@@ -12,10 +12,10 @@ import (
 	"fletch/fault"
 	"fletch/internal/auth/trust"
 	"fletch/internal/data/budget"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
 	"fletch/shuffle"
 	"fletch/shuffle/transfer"
-	"fletch/storage"
 	"fletch/worker/attempt"
 )
 
@@ -80,14 +80,14 @@ func accessOf(tickets, servers []string) transfer.Access {
 
 // outputs opens the outputs of files, which a step has staged. The client has made their paths absolute, which this process
 // could not do.
-func (d *description) outputs() (map[int]storage.Output, error) {
-	outputs := map[int]storage.Output{}
+func (d *description) outputs() (map[int]publish.Output, error) {
+	outputs := map[int]publish.Output{}
 	for i := range d.graph.Nodes {
 		n := &d.graph.Nodes[i]
 		if !n.WritesFiles() || !d.graph.Commits(i) {
 			continue
 		}
-		o, err := storage.JoinOutput(storage.OutputID(d.Job, n.ID), d.graph.LocationOf(n))
+		o, err := publish.JoinOutput(publish.OutputID(d.Job, n.ID), d.graph.LocationOf(n))
 		if err != nil {
 			return nil, fmt.Errorf("%v: %w", n, err)
 		}

@@ -19,8 +19,10 @@ import (
 	_ "fletch/internal/commit/dirclient" // commits outputs by manifest
 	"fletch/internal/commit/steps"
 	"fletch/internal/coord/outcome"
+	"fletch/internal/files/leases"
+	"fletch/internal/files/provider"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
-	"fletch/storage"
 	"fletch/worker/confine"
 )
 
@@ -35,7 +37,7 @@ func Perform(ctx context.Context, job *steps.Job, name string, m *api.Step) *api
 		classify(m.GetKind(), err, result)
 	}
 	// The worker's metrics count the requests to stores.
-	return &api.AttemptEnded{Attempt: name, Error: api.ErrorOf(confine.Explain(err)), Result: &api.Result{Step: result, Counters: storage.Bill()}}
+	return &api.AttemptEnded{Attempt: name, Error: api.ErrorOf(confine.Explain(err)), Result: &api.Result{Step: result, Counters: provider.Bill()}}
 }
 
 func perform(ctx context.Context, job *steps.Job, m *api.Step, result *api.StepResult) error {
@@ -150,12 +152,12 @@ func classify(kind api.Step_Kind, err error, result *api.StepResult) {
 		result.Conclusive = !result.GetTemporary() || result.GetRolledBack()
 		return
 	}
-	if reserved, ok := errors.AsType[*storage.ReservedError](err); ok {
+	if reserved, ok := errors.AsType[*leases.ReservedError](err); ok {
 		result.Holder = api.Text(reserved.Holder)
 	}
 	// What exists here exists, even if a worker without this file system would not see it.
 	result.Conclusive = result.GetConclusive() || errors.Is(err, fs.ErrExist)
-	result.Missing = errors.Is(err, storage.ErrNotVisible) || errors.Is(err, fs.ErrNotExist)
+	result.Missing = errors.Is(err, publish.ErrNotVisible) || errors.Is(err, fs.ErrNotExist)
 	if kind == api.Step_LIST || kind == api.Step_BEGIN { // the user waits, and no work is lost
 		result.Temporary = class == fault.Cancelled || serverIsDown(err)
 	}

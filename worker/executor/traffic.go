@@ -8,7 +8,7 @@ import (
 	"fletch/api"
 	"fletch/internal/diag/outage"
 	stores "fletch/internal/diag/traffic"
-	"fletch/storage"
+	"fletch/internal/files/provider"
 )
 
 // traffic is what the agent knows of the executor's traffic.
@@ -20,7 +20,7 @@ type traffic struct {
 // reportTraffic sends the totals and the status of the stores, if there is news.
 func (x *executor) reportTraffic() {
 	m := &api.TrafficReport{Totals: map[string]*api.StoreTraffic{}}
-	for scheme, t := range storage.Totals() { // a job's own providers are only here
+	for scheme, t := range provider.Totals() { // a job's own providers are only here
 		m.Totals[api.Text(scheme)] = &api.StoreTraffic{Requests: t.Requests, ReadBytes: t.Read, WrittenBytes: t.Written}
 	}
 	for scheme, t := range stores.Totals() {

@@ -16,10 +16,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"fletch/internal/files/tempdir"
 	"fletch/internal/sys/machine"
 	"fletch/internal/sys/xdg"
 	"fletch/plugins/source"
-	"fletch/storage"
 )
 
 // Level is the severity of a finding.
@@ -140,7 +140,7 @@ func memory(context.Context) (Level, string) {
 
 // temporary checks the directory for data that does not fit into memory.
 func temporary(context.Context) (Level, string) {
-	dir, release, err := storage.TempDir(os.Getenv("FLETCH_TMP"))
+	dir, release, err := tempdir.New(os.Getenv("FLETCH_TMP"))
 	if err != nil {
 		return Fail, fmt.Sprintf("%v: set TMPDIR or FLETCH_TMP to a writable directory", err)
 	}
@@ -153,7 +153,7 @@ func temporary(context.Context) (Level, string) {
 		return Warn, err.Error()
 	}
 	text := fmt.Sprintf("%s, %.1f GiB free", parent, float64(s.Bavail)*float64(s.Bsize)/(1<<30))
-	if storage.InMemory(parent) {
+	if tempdir.InMemory(parent) {
 		return Warn, text + ", but it is in memory, and its files are those that do not fit into memory: set TMPDIR or FLETCH_TMP to a directory on a disk"
 	}
 	return OK, text

@@ -14,7 +14,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/format/internal/flat"
-	"fletch/storage"
+	"fletch/internal/files/pathname"
 )
 
 // nameType is a dictionary, so that a batch has its name once, and not once for each row.
@@ -92,7 +92,7 @@ func (r *reader) names(rows int) (arrow.Array, error) {
 		return nil, err
 	}
 	if r.name == nil || file != r.file {
-		name, err := storage.Absolute(file)
+		name, err := pathname.Absolute(file)
 		if err != nil {
 			return nil, err
 		}

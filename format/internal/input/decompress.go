@@ -10,7 +10,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/mikelolasagasti/xz"
 
-	"fletch/storage/content"
+	"fletch/internal/files/content"
 )
 
 const (

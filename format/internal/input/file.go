@@ -16,10 +16,10 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/data/bufpool"
+	"fletch/internal/files/content"
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
 	"fletch/internal/probe"
-	"fletch/storage"
-	"fletch/storage/content"
 )
 
 const (
@@ -34,7 +34,7 @@ const (
 type File struct {
 	ctx    context.Context //nolint:containedctx // that of Open
 	in     plan.FileRange
-	file   storage.File
+	file   provider.File
 	text   *stream // nil: the text is the file's bytes after a byte order mark
 	head   []byte  // the beginning of the file if it was examined; nil once it has been read
 	back   []byte  // the text at pos that was already read
@@ -52,7 +52,7 @@ type File struct {
 func Open(ctx context.Context, in plan.FileRange) (*File, error) {
 	named := in.Encoding
 	in.Encoding = nil // the storage knows the range as it was listed
-	file, err := storage.OpenRange(ctx, in)
+	file, err := provider.OpenRange(ctx, in)
 	if err != nil {
 		return nil, err
 	}

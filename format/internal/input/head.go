@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"fletch/internal/data/bufpool"
+	"fletch/internal/files/content"
 	"fletch/internal/plan"
-	"fletch/storage/content"
 )
 
 // Head returns up to n bytes from the beginning of a file's text, and about how many bytes of the file hold them.

@@ -8,15 +8,15 @@ import (
 
 	"golang.org/x/text/encoding"
 
+	"fletch/internal/files/content"
+	"fletch/internal/files/provider"
 	"fletch/internal/files/readnotes"
 	"fletch/internal/plan"
-	"fletch/storage"
-	"fletch/storage/content"
 )
 
 // endOfLine returns where the text of a file ends that had the given size when it was listed. If the file has grown
 // since, the text includes the rest of the line that was incomplete then. Compressed files are written as a whole.
-func endOfLine(ctx context.Context, file storage.File, in plan.FileRange, head []byte, named encoding.Encoding) (int64, error) {
+func endOfLine(ctx context.Context, file provider.File, in plan.FileRange, head []byte, named encoding.Encoding) (int64, error) {
 	listed := in.Size
 	isFinal := file.Size() == listed && strings.Contains(in.Path, "://") // objects don't grow
 	if isFinal || listed == 0 || content.CompressionOf(head) != content.Uncompressed {

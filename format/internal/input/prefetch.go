@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"fletch/storage"
+	"fletch/internal/files/provider"
 )
 
 const (
@@ -18,7 +18,7 @@ const (
 
 // Remote is a file whose reads have a high latency. A reader that knows which bytes it will need hides that latency by asking for them early.
 type Remote interface {
-	storage.File
+	provider.File
 	// Prefetch starts to read n bytes at an offset. ReadAt takes them from memory until release is called. If there is no memory for them,
 	// Prefetch does nothing and returns nil.
 	Prefetch(offset, n int64) (release func())
@@ -64,7 +64,7 @@ type request struct {
 // Add announces what one step of the reader, such as a row group, needs of a file. Steps are read in the order of their numbers. The step
 // passes the skipped spans of one stream after the other, and then reads its streams side by side, each from front to back. Add ignores
 // files that are not remote.
-func (p *Prefetcher) Add(f storage.File, step int, streams ...[]Span) {
+func (p *Prefetcher) Add(f provider.File, step int, streams ...[]Span) {
 	file, ok := f.(Remote)
 	if !ok {
 		return
@@ -134,7 +134,7 @@ func (p *Prefetcher) Start(window int64) {
 }
 
 // Reach returns where the request with a byte ends, and whether it is started. It returns the offset itself if there is none.
-func (p *Prefetcher) Reach(f storage.File, at int64) (end int64, started bool) {
+func (p *Prefetcher) Reach(f provider.File, at int64) (end int64, started bool) {
 	for _, r := range p.requests {
 		if r.file == f && r.From <= at && at < r.To {
 			r.reached = true
@@ -145,7 +145,7 @@ func (p *Prefetcher) Reach(f storage.File, at int64) (end int64, started bool) {
 }
 
 // Release removes those requests of a file that are done. It passes the last step that needs a request.
-func (p *Prefetcher) Release(f storage.File, done func(step int, s Span) bool) {
+func (p *Prefetcher) Release(f provider.File, done func(step int, s Span) bool) {
 	p.requests = slices.DeleteFunc(p.requests, func(r *request) bool {
 		if r.file != f || !done(r.last, r.Span) {
 			return false

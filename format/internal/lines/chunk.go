@@ -4,7 +4,7 @@ import (
 	"bytes"
 
 	"fletch/engine/exec"
-	"fletch/storage/content"
+	"fletch/internal/files/content"
 )
 
 const (

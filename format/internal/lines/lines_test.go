@@ -11,9 +11,9 @@ import (
 	"fletch/fault"
 	"fletch/format/internal/input/inputtest"
 	"fletch/internal/diag/faulttest"
+	"fletch/internal/files/content"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
-	"fletch/storage/content"
-	"fletch/storage/storagetest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

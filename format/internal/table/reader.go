@@ -14,8 +14,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/format/internal/input"
 	"fletch/format/internal/tablescan"
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // reader returns the rows of a split. It finds the deleted rows of all its files before the first batch, so that it reads a delete file once,
@@ -114,7 +114,7 @@ func (r *reader) each(spec tablescan.Spec, files []plan.FileRange, visit func(ta
 	ctx, cancel := context.WithCancel(r.env.Context)
 	defer cancel()
 	env := r.env
-	env.Context, env.Dictionaries = storage.Expect(ctx, files), false
+	env.Context, env.Dictionaries = provider.Expect(ctx, files), false
 	env.Share = func() int64 { return r.env.Share() / 2 } // two may be open
 	env.Reject = func(_ string, row int64, _ []byte, why error) (bool, error) {
 		return false, Errorf("find the deleted rows: row %d does not have the types of the table: %w", row+1, why)

@@ -17,8 +17,8 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/diag/faulttest"
+	"fletch/internal/files/object/objecttest"
 	"fletch/local"
-	"fletch/storage/object/objecttest"
 	_ "fletch/test/seed" // seeds rapid
 )
 

@@ -21,9 +21,9 @@ import (
 	"fletch/format/parquetio"
 	"fletch/format/source"
 	"fletch/internal/files/fileref"
+	"fletch/internal/files/listing"
 	"fletch/internal/plan"
 	"fletch/internal/probe"
-	"fletch/storage"
 )
 
 // Read returns the rows of a table. op is the name of the format's function, such as "delta.Read". set has all its options, of which o are the
@@ -110,7 +110,7 @@ func (s *tableSource) list(ctx context.Context, r exec.TableRequest) (out exec.T
 	name := cmp.Or(s.fileURL, r.Name)
 	snapshot, err := checked(s.format(ctx, name, r.At))
 	if fault.ClassOf(err) == fault.Permanent {
-		if is, unknown := storage.TableFormat(ctx, name); unknown == nil && is != "" && is+".Read" != s.op {
+		if is, unknown := listing.TableFormat(ctx, name); unknown == nil && is != "" && is+".Read" != s.op {
 			err = fmt.Errorf("%w; the directory has a table for %s.Read", err, is)
 		}
 	}

@@ -12,11 +12,12 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/commit/dirstore"
+	"fletch/internal/files/content"
 	"fletch/internal/files/fileref"
+	"fletch/internal/files/listing"
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
 	"fletch/internal/text/units"
-	"fletch/storage"
-	"fletch/storage/content"
 )
 
 // Store reaches the files of one table. Its methods take locations as metadata has them, without escapes: file:/a, s3a://bucket/a.
@@ -31,7 +32,7 @@ type Store struct {
 
 // OpenStore returns the store for a name that a user has given.
 func OpenStore(ctx context.Context, name string) (s Store, err error) {
-	if s.Root, s.Options, err = storage.ResolveTable(ctx, name); err == nil {
+	if s.Root, s.Options, err = listing.ResolveTable(ctx, name); err == nil {
 		return StoreAt(s.Root, s.Options)
 	}
 	return s, err
@@ -142,7 +143,7 @@ const maxListed = 1_000_000
 
 // List returns the files of one directory whose names begin with a prefix, in order. If after is not empty, it has only those whose names
 // continue with something greater. A missing directory has no files.
-func (s Store) List(ctx context.Context, prefix, after string) ([]storage.Object, error) {
+func (s Store) List(ctx context.Context, prefix, after string) ([]provider.Object, error) {
 	name, options, err := s.resolve(prefix)
 	if err != nil {
 		return nil, err
@@ -150,11 +151,11 @@ func (s Store) List(ctx context.Context, prefix, after string) ([]storage.Object
 	if after != "" {
 		after = name + after
 	}
-	return storage.Browse(ctx, name, options, after, maxListed)
+	return listing.Browse(ctx, name, options, after, maxListed)
 }
 
 // Open opens a file of metadata, to be read from front to back. A size of zero is unknown, which costs a request.
-func (s Store) Open(ctx context.Context, location string, size int64) (storage.File, error) {
+func (s Store) Open(ctx context.Context, location string, size int64) (provider.File, error) {
 	r, err := s.File(location, size)
 	switch options, _ := fileref.ParseStamp(r.Stamp); {
 	case err != nil:
@@ -163,17 +164,17 @@ func (s Store) Open(ctx context.Context, location string, size int64) (storage.F
 		return openLocal(ctx, r.Path)
 	case size > 0:
 		r.Blocks = false
-		return storage.OpenRange(ctx, r)
+		return provider.OpenRange(ctx, r)
 	case strings.Contains(r.Path, "?"): // what follows could pass for options, and choose another endpoint
 		return nil, Errorf("the metadata names the file %.200q, which has a question mark", location)
 	default:
-		return storage.Open(ctx, strings.TrimSuffix(r.Path+"?"+options, "?"))
+		return provider.Open(ctx, strings.TrimSuffix(r.Path+"?"+options, "?"))
 	}
 }
 
 // openLocal opens a file of metadata on a disk, unless a Git repository has only a pointer in its place.
-func openLocal(ctx context.Context, path string) (storage.File, error) {
-	f, err := storage.Open(ctx, path)
+func openLocal(ctx context.Context, path string) (provider.File, error) {
+	f, err := provider.Open(ctx, path)
 	if err != nil || f.Size() > content.MaxPointerBytes {
 		return f, err
 	}

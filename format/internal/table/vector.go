@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"fletch/storage"
+	"fletch/internal/files/provider"
 )
 
 const (
@@ -106,7 +106,7 @@ func (s Store) readRange(ctx context.Context, location string, offset, length in
 		return nil, err
 	}
 	in.Offset, in.Length, in.Blocks = offset, length, false
-	f, err := storage.OpenRange(ctx, in)
+	f, err := provider.OpenRange(ctx, in)
 	if err != nil {
 		return nil, err
 	}

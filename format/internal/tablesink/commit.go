@@ -16,7 +16,7 @@ import (
 	"fletch/fault"
 	"fletch/format/internal/table"
 	"fletch/internal/coord/backoff"
-	"fletch/storage"
+	"fletch/internal/files/publish"
 )
 
 // committer is one call of a commit. Others may overlap with it.
@@ -56,7 +56,7 @@ func (c *committer) try(ctx context.Context) error {
 	case err != nil || slices.Contains(outcomes, Landed):
 		return err
 	case slices.Contains(outcomes, Unknown) && c.change.key == "": // otherwise the state tells
-		return table.Errorf("the table %w: its history since the last try is gone", storage.ErrMaybePublished)
+		return table.Errorf("the table %w: its history since the last try is gone", publish.ErrMaybePublished)
 	case head == nil:
 		return Conflict("the table was dropped while the job ran")
 	case st.Closed || missing != nil:

@@ -13,8 +13,8 @@ import (
 
 	"fletch/format/internal/cast"
 	"fletch/format/internal/table"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // Format reaches one table. Errors need not name it.
@@ -157,7 +157,7 @@ type File struct {
 // conflict makes a later run compute the records again.
 type conflict struct{ error }
 
-func (c conflict) Unwrap() []error { return []error{c.error, storage.ErrConflict} }
+func (c conflict) Unwrap() []error { return []error{c.error, publish.ErrConflict} }
 
 // Conflict returns the error of a commit that another writer's change has made impossible.
 func Conflict(format string, args ...any) error {

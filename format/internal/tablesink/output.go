@@ -14,7 +14,7 @@ import (
 	"fletch/format/internal/table"
 	"fletch/format/internal/tablescan"
 	"fletch/internal/commit/dirstore"
-	"fletch/storage"
+	"fletch/internal/files/provider"
 )
 
 // maxStoring is how many files of a task may be syncing or uploading while it writes the next one.
@@ -130,7 +130,7 @@ type fileWriter struct {
 
 	// Of the open file:
 	File
-	file    storage.FolderFile // nil if there is none
+	file    provider.FolderFile // nil if there is none
 	buffer  *bufio.Writer
 	encoder tablescan.Writer
 }

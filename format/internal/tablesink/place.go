@@ -12,7 +12,7 @@ import (
 
 	"fletch/format/internal/table"
 	"fletch/internal/commit/dirstore"
-	"fletch/storage"
+	"fletch/internal/files/provider"
 )
 
 // ownDir has Fletch's own files. The maintenance of Spark and delta-rs skips names that begin with an underscore. The
@@ -47,7 +47,7 @@ func (p place) readState(ctx context.Context, id int64) ([]byte, error) {
 		return value, err
 	}
 	emptied, err := p.side.Open(ctx, stateName(id))
-	if errors.Is(err, storage.ErrGone) {
+	if errors.Is(err, provider.ErrGone) {
 		return p.safe.load(ctx, stateName(id))
 	} else if err != nil {
 		return nil, err

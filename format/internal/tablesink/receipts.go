@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/format/internal/table"
-	"fletch/storage"
+	"fletch/internal/files/provider"
 )
 
 const maxRequests = 32 // at once
@@ -74,7 +74,7 @@ func (st *staging) statEach(ctx context.Context, files []File) (map[string]int64
 		requests.Go(func() error {
 			file, err := dir.Open(ctx, f.Name)
 			if err != nil {
-				return table.Ignore(err, storage.ErrGone)
+				return table.Ignore(err, provider.ErrGone)
 			}
 			mu.Lock()
 			sizes[f.Name] = file.Size()

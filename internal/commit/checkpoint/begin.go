@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"fletch/fault"
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // Begin makes the directory and writes the job's record. Then it removes what no later run could use. In this order, a crash leaves only files
@@ -31,7 +31,7 @@ func begin(ctx context.Context, g *plan.Graph) error {
 	if err != nil {
 		return err
 	}
-	folder, err := storage.OpenFolder(ctx, g.Checkpoints.Dir, "")
+	folder, err := provider.OpenFolder(ctx, g.Checkpoints.Dir, "")
 	d := dirOf(folder, g)
 	var refused error
 	if err == nil {

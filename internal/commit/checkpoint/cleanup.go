@@ -6,8 +6,8 @@ import (
 	"io/fs"
 
 	"fletch/fault"
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // Cleanup removes what is not needed any more after a job has ended, unless a later job has begun to use the directory.
@@ -56,7 +56,7 @@ func Cleanup(ctx context.Context, g *plan.Graph, job string, succeeded bool) err
 	}
 	if err := d.removeIf(ctx, recordName, still); errors.Is(err, errOtherRun) {
 		return nil
-	} else if err != nil && !errors.Is(err, storage.ErrGone) {
+	} else if err != nil && !errors.Is(err, provider.ErrGone) {
 		return err
 	}
 	return d.removeRest(ctx)
@@ -96,7 +96,7 @@ func Discard(ctx context.Context, job plan.Graph, submitted int64) error {
 	}
 	var found record
 	switch err := d.readRecord(ctx, &found); {
-	case errors.Is(err, storage.ErrGone), errors.Is(err, plan.ErrDamaged):
+	case errors.Is(err, provider.ErrGone), errors.Is(err, plan.ErrDamaged):
 		return nil
 	case err != nil || found.Job != job.Job || found.Submitted != submitted || len(found.Runs) == 0:
 		return err

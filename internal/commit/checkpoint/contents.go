@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // This file reads checkpoints for people. It has no exported methods, because the linker would keep these in the plugin of every job.
@@ -34,14 +34,14 @@ func IsPiece(name string) bool {
 }
 
 // Names returns the names of the checkpoints in a folder, in order.
-func Names(ctx context.Context, folder storage.Folder) ([]string, error) {
+func Names(ctx context.Context, folder provider.Folder) ([]string, error) {
 	var r record
 	err := Dir{folder}.readRecord(ctx, &r)
 	return slices.Sorted(maps.Keys(r.Checkpoints)), err
 }
 
 // PieceContents returns one piece in place of its checkpoint.
-func PieceContents(ctx context.Context, folder storage.Folder, name string) (*Contents, error) {
+func PieceContents(ctx context.Context, folder provider.Folder, name string) (*Contents, error) {
 	c := &Contents{Dir: Dir{folder}, Name: name, Complete: true}
 	part, err := c.describe(ctx, name)
 	c.Pieces = []plan.Part{part}
@@ -49,7 +49,7 @@ func PieceContents(ctx context.Context, folder storage.Folder, name string) (*Co
 }
 
 // ContentsOf returns the checkpoint with one of Names.
-func ContentsOf(ctx context.Context, folder storage.Folder, name string) (*Contents, error) {
+func ContentsOf(ctx context.Context, folder provider.Folder, name string) (*Contents, error) {
 	c := &Contents{Dir: Dir{folder}, Name: name}
 	var r record
 	if err := c.Dir.readRecord(ctx, &r); err != nil {
@@ -57,7 +57,7 @@ func ContentsOf(ctx context.Context, folder storage.Folder, name string) (*Conte
 	}
 	id := r.Checkpoints[name].ID
 	s, err := c.Dir.readSeal(ctx, id)
-	if errors.Is(err, storage.ErrGone) {
+	if errors.Is(err, provider.ErrGone) {
 		return c, c.findPieces(ctx, piecePrefix+id+".")
 	}
 	c.Complete, c.Pieces = true, s.Pieces

@@ -12,11 +12,11 @@ import (
 	"strings"
 
 	"fletch/fault"
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
-// All names begin with prefix, and nothing else in the directory is ever read or removed, except the temporary files of storage.Folder.
+// All names begin with prefix, and nothing else in the directory is ever read or removed, except the temporary files of provider.Folder.
 const (
 	prefix           = "fletch-"
 	recordName       = prefix + "run"
@@ -38,22 +38,22 @@ const (
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // Dir is the checkpoint directory of a job. Its methods block, and may be called concurrently.
-type Dir struct{ folder storage.Folder }
+type Dir struct{ folder provider.Folder }
 
 // Open returns the directory of a graph that has one. It does not make it.
 func Open(ctx context.Context, g *plan.Graph) (Dir, error) {
-	folder, err := storage.FolderAt(ctx, g.Checkpoints.Dir)
+	folder, err := provider.FolderAt(ctx, g.Checkpoints.Dir)
 	return dirOf(folder, g), err
 }
 
 // dirOf returns a directory whose files are no more readable than a graph's outputs. Each of their partitions may have
 // its own permissions, and there may be very many. So they count as a place with unknown ones.
-func dirOf(folder storage.Folder, g *plan.Graph) Dir {
+func dirOf(folder provider.Folder, g *plan.Graph) Dir {
 	models := g.Outputs()
 	if slices.ContainsFunc(g.Sinks(), func(n *plan.Node) bool { return len(n.Sink.By) > 0 }) {
 		models = append(models, "partitions")
 	}
-	return Dir{storage.NoMoreReadable(folder, models)}
+	return Dir{provider.NoMoreReadable(folder, models)}
 }
 
 // damaged returns the error for a file that is not as it was written.
@@ -62,19 +62,19 @@ func (d Dir) damaged(name string, why error) error {
 }
 
 // open opens a file that has to be there.
-func (d Dir) open(ctx context.Context, name string) (storage.File, error) {
+func (d Dir) open(ctx context.Context, name string) (provider.File, error) {
 	if !strings.HasPrefix(name, prefix) || strings.Contains(name, "/") {
 		return nil, d.damaged(name, errors.New("no file of a job has such a name"))
 	}
 	file, err := d.folder.Open(ctx, name)
-	if errors.Is(err, storage.ErrGone) {
+	if errors.Is(err, provider.ErrGone) {
 		return nil, d.damaged(name, err)
 	}
 	return file, err
 }
 
 // readAt returns bytes of a file, in new memory.
-func (d Dir) readAt(file storage.File, name string, from, to int64) ([]byte, error) {
+func (d Dir) readAt(file provider.File, name string, from, to int64) ([]byte, error) {
 	b := make([]byte, to-from)
 	switch n, err := file.ReadAt(b, from); {
 	case n == len(b):
@@ -103,7 +103,7 @@ func appendFooter(dst []byte, version int, value []byte) []byte {
 }
 
 // readValue reads the value at the end of a file, and returns where it begins.
-func readValue[T any](d Dir, file storage.File, name string, value *T) (start int64, err error) {
+func readValue[T any](d Dir, file provider.File, name string, value *T) (start int64, err error) {
 	end := file.Size() - int64(footerBytes)
 	if end < 0 {
 		return 0, d.damaged(name, io.ErrUnexpectedEOF)

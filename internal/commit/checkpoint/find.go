@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"fletch/fault"
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // Search is what the list step of a job does with its checkpoint directory: Load, Find, Sizes and Finish, in this order. It writes nothing.
@@ -49,10 +49,10 @@ func Load(ctx context.Context, job string, g *plan.Graph, terms Terms) (*Search,
 	s.owner = found.owner()
 	switch {
 	case terms.Fixed && errors.Is(err, plan.ErrDamaged): // or missing
-	case errors.Is(err, storage.ErrGone) && g.Checkpoints.Resume:
+	case errors.Is(err, provider.ErrGone) && g.Checkpoints.Resume:
 		s.note("there is nothing to resume in %s: the job starts from the beginning", d.folder)
 		return s, checkNotMoved(ctx, g)
-	case errors.Is(err, storage.ErrGone):
+	case errors.Is(err, provider.ErrGone):
 	case errors.Is(err, plan.ErrDamaged) && g.Checkpoints.Resume:
 		return nil, fault.Permanentf("%v: the job can't tell which outputs it has published; run it without --resume", err)
 	case errors.Is(err, plan.ErrDamaged):
@@ -111,7 +111,7 @@ func checkNotMoved(ctx context.Context, g *plan.Graph) error {
 	for _, dir := range g.BesideOutputs()[1:] {
 		var r record
 		// The job need not be allowed to read there.
-		if folder, err := storage.FolderAt(ctx, dir); err == nil && (Dir{folder}).readRecord(ctx, &r) == nil && r.Job == g.Job {
+		if folder, err := provider.FolderAt(ctx, dir); err == nil && (Dir{folder}).readRecord(ctx, &r) == nil && r.Job == g.Job {
 			return fault.Permanentf("an earlier run has its checkpoints beside another output: add --checkpoints %s, "+
 				"or leave out --resume to start over", folder)
 		}
@@ -177,7 +177,7 @@ func (s *Search) checkpoint(ctx context.Context, in *inputs, n *plan.Node) (plan
 	}
 	stored.ID = was.ID
 	switch seal, err := s.dir.readSeal(ctx, was.ID); {
-	case errors.Is(err, storage.ErrGone):
+	case errors.Is(err, provider.ErrGone):
 		stored.Note = "it is incomplete"
 	case errors.Is(err, plan.ErrDamaged):
 		stored.Note = "its list of pieces is damaged"

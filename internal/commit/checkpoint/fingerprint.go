@@ -7,8 +7,9 @@ import (
 	"maps"
 	"slices"
 
+	"fletch/internal/files/pathname"
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // fingerprint identifies the records of a node, as far as the engine can see them. Its parts are separate so that a message can name the one
@@ -55,8 +56,8 @@ func inputsOf(g *plan.Graph, splits map[int][]plan.Split, partitions int) *input
 		for _, split := range splits[i] {
 			fmt.Fprintln(h, "split")
 			for _, f := range split.Files {
-				path, err := storage.Absolute(f.Path)
-				version := storage.Version(f)
+				path, err := pathname.Absolute(f.Path)
+				version := provider.Version(f)
 				if known = known && err == nil && version != ""; n.ReadsStdin() {
 					path = "" // that of its spool
 				}

@@ -11,8 +11,8 @@ import (
 	"slices"
 
 	"fletch/fault"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // The name of a mark ends with the ID of an output.
@@ -29,7 +29,7 @@ const (
 )
 
 type output struct {
-	ID          string      `json:"id"`   // storage.OutputID
+	ID          string      `json:"id"`   // publish.OutputID
 	Path        string      `json:"path"` // a hash
 	Fingerprint fingerprint `json:"fingerprint"`
 }
@@ -68,7 +68,7 @@ func (s *Search) published(ctx context.Context, in *inputs, n *plan.Node, runs [
 			case n.Connector != nil:
 				published, err = s.dir.committed(ctx, n, o.ID)
 			default:
-				published, err = storage.PublishedBy(ctx, n.Sink.Path, o.ID)
+				published, err = publish.PublishedBy(ctx, n.Sink.Path, o.ID)
 			}
 			if err != nil {
 				return false, err
@@ -128,7 +128,7 @@ func Release(g *plan.Graph) error {
 		}
 		for _, o := range r.Runs[len(r.Runs)-2].Outputs {
 			if o.Path == hash(n.Sink.Path) {
-				err = errors.Join(err, storage.ReleaseOutput(o.ID, *n.Sink))
+				err = errors.Join(err, publish.ReleaseOutput(o.ID, *n.Sink))
 			}
 		}
 	}

@@ -6,8 +6,8 @@ import (
 	"os"
 	"testing"
 
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // killedOldRun leaves a record that lists the outputs of its run, and marks of the table's commit.
@@ -16,13 +16,13 @@ func killedOldRun(t *testing.T, dir string, marks ...string) *plan.Graph {
 	r, err := recordOf(g)
 	must(t, err)
 	for _, n := range g.Sinks() {
-		o := output{storage.OutputID("old", n.ID), hash(n.Sink.Path), inputsOf(g, nil, 0).of(n.ID)}
+		o := output{publish.OutputID("old", n.ID), hash(n.Sink.Path), inputsOf(g, nil, 0).of(n.ID)}
 		r.Runs[0].Outputs = append(r.Runs[0].Outputs, o)
 	}
 	d, err := Open(t.Context(), g)
 	must(t, err)
 	must(t, put(t.Context(), d, recordName, &r))
-	id := storage.OutputID("old", tableSink)
+	id := publish.OutputID("old", tableSink)
 	for _, mark := range marks {
 		must(t, put(t.Context(), d, mark+id, &id))
 	}
@@ -78,7 +78,7 @@ func TestMarkedCommitIsSkipped(t *testing.T) {
 
 func TestRunningProcessIsNotResumed(t *testing.T) {
 	dir := t.TempDir()
-	staged, err := storage.NewOutput(storage.OutputID("old", fileSink), *killedOldRun(t, dir).Nodes[fileSink].Sink)
+	staged, err := publish.NewOutput(publish.OutputID("old", fileSink), *killedOldRun(t, dir).Nodes[fileSink].Sink)
 	must(t, err)
 	resumed := listed(t, dir, "new")
 	wantError(t, Release(resumed), "wait until it ends")

@@ -12,8 +12,8 @@ import (
 
 	"fletch/internal/data/frame"
 	"fletch/internal/data/zone"
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // index is the value at the end of a piece, after its frames.
@@ -74,7 +74,7 @@ func (d Dir) Pieces(ctx context.Context) ([]string, error) {
 
 // Writer writes one piece. Its owner calls Finish and Commit, or Discard.
 type Writer struct {
-	storage.FolderFile
+	provider.FolderFile
 	encoder *frame.Encoder
 	index   index
 	zones   zone.Set
@@ -120,7 +120,7 @@ func (w *Writer) Finish(reusable bool, records int64, checksums plan.Checksums) 
 // Piece is an open piece.
 type Piece struct {
 	dir   Dir
-	file  storage.File
+	file  provider.File
 	index index
 	zones zone.Renumbering
 }

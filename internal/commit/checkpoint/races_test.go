@@ -7,28 +7,28 @@ import (
 	"sync"
 	"testing"
 
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // These tests let one run act in the middle of a step of another one, after that has checked that the directory is its own.
 
 const pausingScheme = "pausing"
 
-func init() { storage.Register(pausingScheme, pausing{}) }
+func init() { provider.Register(pausingScheme, pausing{}) }
 
 // pausing provides local directories that call the hook of a context before each Put, PutIf and List. For PutIf, "Put" follows the check.
-type pausing struct{ storage.Provider }
+type pausing struct{ provider.Provider }
 
 type hookKey struct{}
 
-func (pausing) Folder(ctx context.Context, root, _ string) (storage.Folder, error) {
-	folder, err := storage.OpenFolder(ctx, strings.TrimPrefix(root, pausingScheme+"://"), "")
+func (pausing) Folder(ctx context.Context, root, _ string) (provider.Folder, error) {
+	folder, err := provider.OpenFolder(ctx, strings.TrimPrefix(root, pausingScheme+"://"), "")
 	return pausingFolder{folder, ctx.Value(hookKey{}).(func(string))}, err
 }
 
 type pausingFolder struct {
-	storage.Folder
+	provider.Folder
 	before func(method string)
 }
 
@@ -45,7 +45,7 @@ func (f pausingFolder) PutIf(ctx context.Context, name string, content []byte, c
 	})
 }
 
-func (f pausingFolder) List(ctx context.Context, prefix string, wanted func(string) bool) iter.Seq2[storage.Info, error] {
+func (f pausingFolder) List(ctx context.Context, prefix string, wanted func(string) bool) iter.Seq2[provider.Info, error] {
 	f.before("List")
 	return f.Folder.List(ctx, prefix, wanted)
 }

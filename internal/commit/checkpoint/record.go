@@ -10,8 +10,8 @@ import (
 	"sync"
 
 	"fletch/fault"
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // record describes a job's runs since the last one without --resume.
@@ -92,7 +92,7 @@ func (d Dir) latestRun(ctx context.Context) (id string, missing bool, err error)
 	var r record
 	switch err := d.readRecord(ctx, &r); {
 	case errors.Is(err, plan.ErrDamaged):
-		return "", errors.Is(err, storage.ErrGone), nil
+		return "", errors.Is(err, provider.ErrGone), nil
 	case err != nil:
 		return "", false, err
 	}

@@ -9,8 +9,8 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/internal/commit/dirclient"
-	"fletch/storage/object/objecttest"
-	"fletch/storage/storagetest"
+	"fletch/internal/files/object/objecttest"
+	"fletch/internal/files/storagetest"
 )
 
 var mounts = flag.String("mounts", "", "run the tests on a mounted file system: its directory, "+

@@ -26,14 +26,14 @@ import (
 	"fletch/fault"
 	"fletch/internal/coord/backoff"
 	"fletch/internal/files/manifest"
+	"fletch/internal/files/object"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
-	"fletch/storage"
-	"fletch/storage/object"
 )
 
 func init() {
-	storage.RegisterManifestOutputs(func(jobID, path string, loc plan.Location) storage.ManifestOutput {
+	publish.RegisterManifestOutputs(func(jobID, path string, loc plan.Location) publish.ManifestOutput {
 		c := New(path)
 		c.otherOutputs = loc.OtherOutputs
 		return object.InDirectory(c, path, jobID, loc)

@@ -17,9 +17,9 @@ import (
 	"time"
 
 	"fletch/internal/commit/dirclient"
+	"fletch/internal/files/object"
 	"fletch/internal/sys/vfs"
 	"fletch/internal/sys/vfs/memfs"
-	"fletch/storage/object"
 )
 
 const key = "dir/key"

@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"fletch/internal/files/manifest"
+	"fletch/internal/files/object"
 	"fletch/internal/sys/durable"
 	"fletch/internal/sys/vfs"
-	"fletch/storage/object"
 )
 
 // List implements object.Client. A version would cost a read of each file, so only the quarantine has one. It is the

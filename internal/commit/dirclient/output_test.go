@@ -17,11 +17,12 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/diag/faulttest"
+	"fletch/internal/files/jobinput"
 	"fletch/internal/files/manifest"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 	"fletch/internal/sys/vfs/memfs"
-	"fletch/storage"
 )
 
 func location(path string, mode plan.Mode, byManifest bool) plan.Location {
@@ -30,11 +31,11 @@ func location(path string, mode plan.Mode, byManifest bool) plan.Location {
 
 // stage begins a job that writes its name into some directories. It returns the function that commits it.
 func stage(job string, loc plan.Location, directories ...string) (commit func() error, _ error) {
-	o, err := storage.NewOutput(job+"-0", loc)
+	o, err := publish.NewOutput(job+"-0", loc)
 	if err != nil {
 		return nil, err
 	}
-	files := storage.NewDirectoryParts(o, job+"_0.0_0_1.1", 0)
+	files := publish.NewDirectoryParts(o, job+"_0.0_0_1.1", 0)
 	for _, dir := range directories {
 		w, err := files.Create(dir)
 		if err == nil {
@@ -65,7 +66,7 @@ func run(job string, loc plan.Location, directories ...string) error {
 func jobsIn(t *testing.T, pattern string) string {
 	t.Helper()
 	g := &plan.Graph{Nodes: []plan.Node{{Kind: plan.Source, Source: &plan.Input{Patterns: []string{pattern}}}}}
-	listing, err := storage.ListInputs(t.Context(), g, []plan.Stage{{}}, storage.Scope{})
+	listing, err := jobinput.List(t.Context(), g, []plan.Stage{{}}, jobinput.Scope{})
 	if err != nil {
 		return err.Error()
 	}
@@ -192,9 +193,9 @@ func TestProtocolsAtOnce(t *testing.T) {
 func TestAbortLeavesNothing(t *testing.T) {
 	out := filepath.Join(t.TempDir(), "out")
 	for names := range 2 { // the second time, the user has made the directory
-		o, err := storage.NewOutput("A-0", location(out, plan.Append, true))
+		o, err := publish.NewOutput("A-0", location(out, plan.Append, true))
 		must(t, err)
-		w, err := storage.NewDirectoryParts(o, "A_0.0_0_1.1", 0).Create("k=1")
+		w, err := publish.NewDirectoryParts(o, "A_0.0_0_1.1", 0).Create("k=1")
 		must(t, err)
 		_, err = w.Commit()
 		must(t, errors.Join(err, o.Abort()))
@@ -216,12 +217,12 @@ func TestPartitionsThatDifferInCase(t *testing.T) {
 
 func TestWorkerWithoutTheFileSystem(t *testing.T) {
 	out := filepath.Join(t.TempDir(), "out")
-	if _, err := storage.JoinOutput("A-0", location(out, plan.Create, true)); !errors.Is(err, storage.ErrNotVisible) {
+	if _, err := publish.JoinOutput("A-0", location(out, plan.Create, true)); !errors.Is(err, publish.ErrNotVisible) {
 		t.Errorf("join: %v", err)
 	}
-	o, err := storage.AdoptOutput("A-0", location(out, plan.Create, true))
+	o, err := publish.AdoptOutput("A-0", location(out, plan.Create, true))
 	must(t, err)
-	if err := o.Publish([]plan.Part{{Name: "A_0.0_0_1.1.00000"}}); !errors.Is(err, storage.ErrNotVisible) {
+	if err := o.Publish([]plan.Part{{Name: "A_0.0_0_1.1.00000"}}); !errors.Is(err, publish.ErrNotVisible) {
 		t.Errorf("publish: %v", err)
 	}
 	wantOnly(t, out, 0)

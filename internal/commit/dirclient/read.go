@@ -11,8 +11,8 @@ import (
 	"syscall"
 
 	"fletch/fault"
+	"fletch/internal/files/object"
 	"fletch/internal/sys/vfs"
-	"fletch/storage/object"
 )
 
 // hashedBytes is how much of each end of a file its version covers.

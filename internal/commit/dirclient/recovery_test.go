@@ -16,10 +16,10 @@ import (
 	"fletch/fault"
 	"fletch/internal/diag/faulttest"
 	"fletch/internal/files/manifest"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 	"fletch/internal/sys/vfs/memfs"
-	"fletch/storage"
 )
 
 const (
@@ -126,12 +126,12 @@ func TestHiddenManifest(t *testing.T) {
 			if is := jobsIn(t, out); is != "A B" && !strings.Contains(is, "_SUCCESS is missing") {
 				t.Errorf("a reader finds %s", is)
 			}
-			_, err := storage.PublishedBy(t.Context(), out, "B-0")
+			_, err := publish.PublishedBy(t.Context(), out, "B-0")
 			faulttest.Want(t, err, fault.Permanent, "_SUCCESS is missing")
 			faulttest.Want(t, run("D", location(out, plan.Append, false), "k=1"), fault.Permanent, "is missing")
 			err = commit()
 			copyAsAdvised(t, fmt.Sprint(err))
-			must(t, storage.Revoke("C-0", location(out, plan.Append, true)))
+			must(t, publish.Revoke("C-0", location(out, plan.Append, true)))
 			must(t, run("E", location(out, plan.Append, true), "k=1"))
 			wantJobs(t, out, "A B E")
 		})
@@ -171,7 +171,7 @@ func TestManifestLostBetweenJobs(t *testing.T) {
 				must(t, vfs.Remove(success))
 				loc := location(out, plan.Append, byManifest)
 				faulttest.Want(t, run("B", loc, "k=1"), fault.Permanent, "has lost its _SUCCESS", "create an empty")
-				faulttest.Want(t, storage.Stage("B-0", loc), fault.Permanent, "has lost its _SUCCESS")
+				faulttest.Want(t, publish.Stage("B-0", loc), fault.Permanent, "has lost its _SUCCESS")
 				wantJobs(t, out, "A")
 				must(t, errors.Join(vfs.WriteFile(success, nil, 0o666), run("B", loc, "k=1")))
 				wantJobs(t, out, "A B")
@@ -222,7 +222,7 @@ func TestReservationLostBeforeCleanUp(t *testing.T) {
 	}{
 		"a job that swaps":      {appendC(false), "B C"},
 		"a job with the option": {appendC(true), "B C"},
-		"the job's clean-up":    {func() error { return storage.Revoke("B-0", location(out, plan.Append, true)) }, "B"},
+		"the job's clean-up":    {func() error { return publish.Revoke("B-0", location(out, plan.Append, true)) }, "B"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inMemory(t, func(t *testing.T, disk *memfs.Disk) {
@@ -249,7 +249,7 @@ func TestReservationOfRepairLostBeforeCleanUp(t *testing.T) {
 		m.Parts = m.Parts[1:]
 		must(t, vfs.WriteFile(success, m.Encode(), 0o666))
 		wantJobs(t, out, "B")
-		must(t, storage.Revoke("B-0", location(out, plan.Append, true)))
+		must(t, publish.Revoke("B-0", location(out, plan.Append, true)))
 		wantJobs(t, out, "B")
 	})
 }
@@ -268,7 +268,7 @@ func TestHiddenReservation(t *testing.T) {
 		for _, byManifest := range []bool{false, true} {
 			faulttest.Want(t, run("C", location(out, plan.Append, byManifest), "k=1"), fault.Permanent, hidden)
 		}
-		faulttest.Want(t, storage.Revoke("B-0", location(out, plan.Replace, true)), fault.Permanent, hidden)
+		faulttest.Want(t, publish.Revoke("B-0", location(out, plan.Replace, true)), fault.Permanent, hidden)
 		copyAsAdvised(t, jobsIn(t, out))
 		wantJobs(t, out, "A")
 		must(t, errors.Join(vfs.Remove(hidden), vfs.Remove(reservation)))
@@ -322,15 +322,15 @@ func TestRecoveryAfterCachedAbsence(t *testing.T) {
 			must(t, err)
 			forget := func() { vfs.Use(cachingStats{caching{disk.Process(nil), map[string]bool{name: true}}}) }
 			forget()
-			if published, err := storage.PublishedBy(t.Context(), out, "A-0"); !published || err != nil {
+			if published, err := publish.PublishedBy(t.Context(), out, "A-0"); !published || err != nil {
 				t.Errorf("%s: published: %v, %v", name, published, err)
 			}
 			forget()
-			if !storage.SeesStaged("B-0", out, true) {
+			if !publish.SeesStaged("B-0", out, true) {
 				t.Errorf("%s: the reservation is not seen", name)
 			}
 			forget()
-			must(t, storage.Revoke("B-0", loc))
+			must(t, publish.Revoke("B-0", loc))
 			if vfs.Use(disk.Process(nil)); commit() == nil {
 				t.Errorf("%s: a revoked job has committed", name)
 			}
@@ -340,9 +340,9 @@ func TestRecoveryAfterCachedAbsence(t *testing.T) {
 
 func TestUnfitMountOfAnotherWorker(t *testing.T) {
 	loc, table := location(filepath.Join(t.TempDir(), "out"), plan.Append, true), filepath.Join(t.TempDir(), "mounts")
-	must(t, errors.Join(storage.Stage("A-0", loc), os.WriteFile(table, []byte("s:/ / nfs4 rw,nocto 0 0\n"), 0o600)))
+	must(t, errors.Join(publish.Stage("A-0", loc), os.WriteFile(table, []byte("s:/ / nfs4 rw,nocto 0 0\n"), 0o600)))
 	defer vfs.Use(lesser{mounts: table})()
-	o, err := storage.AdoptOutput("A-0", loc)
+	o, err := publish.AdoptOutput("A-0", loc)
 	must(t, err)
 	faulttest.Want(t, o.Publish([]plan.Part{{Name: "A_0.0_0_1.1.00000"}}), fault.Permanent, "nocto")
 	faulttest.Want(t, o.Abort(), fault.Permanent, "nocto")

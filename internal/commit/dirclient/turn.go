@@ -26,7 +26,7 @@ import (
 // If a process has a file open, NFS and FUSE replace it in two steps: they first rename it to a hidden name. The second
 // step fails if the turn has ended, or the machine has crashed. So a turn also has a link to the old file, and whoever
 // ends it gives that its name back. If both steps begin only after the turn has ended, the file stays hidden and has no
-// backup: see storage.CheckNothingLost.
+// backup: see publish.CheckNothingLost.
 const (
 	nextName    = "next"    // the new file
 	stoppedName = "stopped" // the same, once it can't be installed any more

@@ -12,9 +12,9 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/files/manifest"
+	"fletch/internal/files/object"
 	"fletch/internal/sys/audience"
 	"fletch/internal/sys/vfs"
-	"fletch/storage/object"
 )
 
 // uploadForm matches the name of an upload's file, which no glob for parts matches: the key's last element and the ID.

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"syscall"
 
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/retry"
 	"fletch/internal/sys/vfs"
-	"fletch/storage/object"
-	"fletch/storage/object/retry"
 )
 
 // draftKey is the key of the uploads that hold the content of a Put. So a clean-up finds those that a crash has left.

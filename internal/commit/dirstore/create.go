@@ -6,20 +6,20 @@ import (
 	"errors"
 	"io/fs"
 
+	"fletch/internal/files/provider"
 	"fletch/internal/sys/durable"
 	"fletch/internal/sys/vfs"
-	"fletch/storage"
 )
 
 // Make makes the directory, if it is missing.
 func (f Folder) Make(ctx context.Context) error {
-	_, err := storage.OpenFolder(ctx, f.path, "")
+	_, err := provider.OpenFolder(ctx, f.path, "")
 	return err
 }
 
 // CreateDurable is Create for a file that is durable after its Commit and a later Put or Swap on the same drive, and
 // whose upload ends with the context.
-func (f Folder) CreateDurable(ctx context.Context, name string) (storage.FolderFile, error) {
+func (f Folder) CreateDurable(ctx context.Context, name string) (provider.FolderFile, error) {
 	file, err := f.Create(name)
 	switch file := file.(type) {
 	case interface{ SetContext(context.Context) }:
@@ -31,7 +31,7 @@ func (f Folder) CreateDurable(ctx context.Context, name string) (storage.FolderF
 }
 
 type diskFile interface {
-	storage.FolderFile
+	provider.FolderFile
 	Sync() error
 }
 

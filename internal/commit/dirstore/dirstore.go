@@ -1,4 +1,4 @@
-// Package dirstore adds conditional and durable writes to a storage.Folder, alike on a disk and in an object store.
+// Package dirstore adds conditional and durable writes to a provider.Folder, alike on a disk and in an object store.
 package dirstore
 
 import (
@@ -10,7 +10,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/storage"
+	"fletch/internal/files/provider"
 )
 
 // MaxBytes is the size of the largest value. Load may cut off a longer one after one more byte.
@@ -18,13 +18,13 @@ const MaxBytes = 128 << 20
 
 // Folder is a directory, or a prefix in a store.
 type Folder struct {
-	storage.Folder
+	provider.Folder
 	path string
 }
 
 // Open returns the folder at a path. It does not make it.
 func Open(ctx context.Context, path string) (Folder, error) {
-	f, err := storage.FolderAt(ctx, path)
+	f, err := provider.FolderAt(ctx, path)
 	return Folder{f, path}, err
 }
 
@@ -51,7 +51,7 @@ func (f Folder) Load(ctx context.Context, key string) ([]byte, error) {
 		return v.Load(ctx, key)
 	}
 	file, err := f.Open(ctx, key)
-	if errors.Is(err, storage.ErrGone) {
+	if errors.Is(err, provider.ErrGone) {
 		return nil, nil
 	} else if err != nil {
 		return nil, err
@@ -77,7 +77,7 @@ func (f Folder) Swap(ctx context.Context, key string, old, next []byte) error {
 		return fault.WithClass(fault.Permanent, fmt.Errorf("%s has no conditional writes: choose another directory (--checkpoints)", f))
 	}
 	if len(old) == 0 {
-		if _, err := storage.OpenFolder(ctx, f.path, ""); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if _, err := provider.OpenFolder(ctx, f.path, ""); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}

@@ -12,8 +12,9 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/files/ledger"
+	"fletch/internal/files/pathname"
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // Files is what the first try of a run has listed, by source. A source whose patterns or conditions have changed with the code has no entry.
@@ -55,7 +56,7 @@ const nameBytes = 8
 
 // absolute spells a name or a pattern as a cluster's job has it, because tries of one run may be both there and in one process.
 func absolute(name string) string {
-	if abs, err := storage.Absolute(name); err == nil {
+	if abs, err := pathname.Absolute(name); err == nil {
 		return abs
 	}
 	return name
@@ -113,7 +114,7 @@ func FilesOf(g *plan.Graph, splits map[int][]plan.Split, positions []*ledger.Pos
 				if f.Offset == 0 {
 					name := nameHash(f.Path)
 					names = append(names, name)
-					fmt.Fprintf(versions, "%q %d %q\n", name, f.Size, storage.Version(f))
+					fmt.Fprintf(versions, "%q %d %q\n", name, f.Size, provider.Version(f))
 				}
 			}
 		}
@@ -129,7 +130,7 @@ func FilesOf(g *plan.Graph, splits map[int][]plan.Split, positions []*ledger.Pos
 	return files
 }
 
-// IsOriginal returns the function for storage.Scope, or nil if f is. partial says that the run has committed some outputs.
+// IsOriginal returns the function for jobinput.Scope, or nil if f is. partial says that the run has committed some outputs.
 func (f Files) IsOriginal(g *plan.Graph, partial bool) func(source *plan.Node, name string) bool {
 	if f == nil {
 		return nil

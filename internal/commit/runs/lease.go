@@ -11,8 +11,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/coord/lease"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 func (r Record) leaseKey(job string) string { return r.key() + "." + hash(job) }
@@ -96,7 +96,7 @@ func (r Record) Read(ctx context.Context) (s Snapshot, err error) {
 // CheckUnused returns an error if an earlier try had the job's ID. The job would take what that has staged for its own.
 func (s Snapshot) CheckUnused() error {
 	isOwn := func(o Output) bool {
-		return slices.ContainsFunc(s.Graph.Sinks(), func(n *plan.Node) bool { return o.ID == storage.OutputID(s.Job, n.ID) })
+		return slices.ContainsFunc(s.Graph.Sinks(), func(n *plan.Node) bool { return o.ID == publish.OutputID(s.Job, n.ID) })
 	}
 	if s.held(s.Job) != nil || s.find(func(r *Run) bool { return slices.ContainsFunc(r.Outputs, isOwn) }) != nil {
 		return fault.Permanentf("job ID %s belongs to an earlier try that has not finished: choose another ID", s.Job)

@@ -16,9 +16,9 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/internal/commit/dirstore"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/objecttest"
 	"fletch/internal/plan"
-	"fletch/storage/object"
-	"fletch/storage/object/objecttest"
 )
 
 var bucket *objecttest.Memory

@@ -12,9 +12,9 @@ import (
 	"fletch/internal/auth/mask"
 	"fletch/internal/commit/checkpoint"
 	"fletch/internal/commit/runs"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
 	"fletch/report"
-	"fletch/storage"
 )
 
 // Abandoning a run is safe at any crash, and against a frozen try, because of its order:
@@ -205,7 +205,7 @@ func (a *abandoner) discardAll(ctx context.Context, n *plan.Node, key string) er
 // ask returns the state of an output, or nothing if the output can't tell.
 func (a *abandoner) ask(ctx context.Context, n *plan.Node, o runs.Output) (state string, _ error) {
 	if n.WritesFiles() && o.ID != "" {
-		if has, err := storage.PublishedBy(ctx, n.Sink.Path, o.ID); err != nil {
+		if has, err := publish.PublishedBy(ctx, n.Sink.Path, o.ID); err != nil {
 			return "", err
 		} else if has {
 			return published, nil

@@ -10,9 +10,9 @@ import (
 	"fletch/internal/commit/decide"
 	"fletch/internal/commit/runs"
 	"fletch/internal/files/consumed"
+	"fletch/internal/files/jobinput"
 	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // question returns what the user has to confirm, if staged rows may be the only copy.
@@ -60,7 +60,7 @@ func (a *abandoner) checkRecomputable(ctx context.Context) error {
 	if a.target.Inputs == nil {
 		return errors.New("their input is not recorded")
 	}
-	files, err := storage.ListInputs(ctx, l.graph, l.stages, storage.Scope{Repairs: true})
+	files, err := jobinput.List(ctx, l.graph, l.stages, jobinput.Scope{Repairs: true})
 	if err != nil {
 		return err
 	}

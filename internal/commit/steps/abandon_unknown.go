@@ -10,8 +10,8 @@ import (
 	"fletch/fault"
 	"fletch/internal/commit/dirstore"
 	"fletch/internal/commit/runs"
+	"fletch/internal/files/publish"
 	"fletch/report"
-	"fletch/storage"
 )
 
 // leftover is something that holds up a job, and belongs to no run that it knows.
@@ -64,7 +64,7 @@ func (j *Job) findLeftovers(ctx context.Context) (found []leftover, known []*run
 	reserved := map[int][]string{}
 	for _, n := range j.Graph.Sinks() {
 		if n.WritesFiles() && n.Lasts() {
-			if reserved[n.ID], err = storage.Reservations(ctx, *n.Sink); err != nil {
+			if reserved[n.ID], err = publish.Reservations(ctx, *n.Sink); err != nil {
 				return nil, nil, named(n, err)
 			}
 		}
@@ -85,7 +85,7 @@ func (j *Job) findLeftovers(ctx context.Context) (found []leftover, known []*run
 		for _, id := range reserved[n.ID] {
 			if !slices.ContainsFunc(snapshot.Runs, func(r *runs.Run) bool { return r.HasStaged(id) }) {
 				what := fmt.Sprintf("what job %s has staged for %s", id, n.Sink.Path)
-				found = append(found, leftover{what, func() error { return storage.Revoke(id, *n.Sink) }})
+				found = append(found, leftover{what, func() error { return publish.Revoke(id, *n.Sink) }})
 			}
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"fletch/internal/commit/runs"
 	"fletch/internal/coord/outcome"
 	"fletch/internal/diag/failpoint"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // Each sink commits atomically, but a job's sinks do not commit together, and a commit is never undone. Invariants:
@@ -22,7 +22,7 @@ import (
 //     provesUnpublished.
 
 // Commit commits the sinks in order, up to the first one that can't be made visible. The maps have the winners' parts
-// by sink. For the callers of local.Run, the outcome's Err wraps storage.ErrPublished or storage.ErrMaybePublished if
+// by sink. For the callers of local.Run, the outcome's Err wraps publish.ErrPublished or publish.ErrMaybePublished if
 // any output is or may be published.
 func (j *Job) Commit(ctx context.Context, parts, quarantine map[int][]plan.Part, earlier outcome.Tries) outcome.Commit {
 	r, err := j.openWithFiles(ctx)
@@ -94,7 +94,7 @@ func (r *run) commitDecided(ctx context.Context, n *plan.Node, o runs.Output, re
 	}
 	if err := r.record.Mark(ctx, o.ID, runs.Committing); err != nil {
 		if repeated || errors.Is(err, runs.ErrNotHeld) {
-			return r.classify(n, fmt.Errorf("%s %w: %w", n.Sink.Path, storage.ErrMaybePublished, err), repeated)
+			return r.classify(n, fmt.Errorf("%s %w: %w", n.Sink.Path, publish.ErrMaybePublished, err), repeated)
 		}
 		return r.classify(n, certain{err}, repeated)
 	}
@@ -106,7 +106,7 @@ func (r *run) commitDecided(ctx context.Context, n *plan.Node, o runs.Output, re
 	err := named(n, r.sinkAs(n, o.ID, to).Commit(ctx, o.Parts, o.Quarantine))
 	if err == nil {
 		failpoint.Pass(failpoint.SinkCommitted)
-	} else if errors.Is(err, storage.ErrDuplicate) {
+	} else if errors.Is(err, publish.ErrDuplicate) {
 		err = nil
 	}
 	got := r.classify(n, err, repeated)

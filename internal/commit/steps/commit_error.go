@@ -7,8 +7,8 @@ import (
 	"fletch/fault"
 	"fletch/internal/commit/decide"
 	"fletch/internal/coord/outcome"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // unfinishedCommit says how far a try has come.
@@ -35,14 +35,14 @@ func (j *Job) commitError(u unfinishedCommit) error {
 	var states error
 	switch rest := decide.Paths(u.rest); {
 	case len(u.published) > 0:
-		states = fmt.Errorf("the job's result %w in %s", storage.ErrPublished, decide.Paths(u.published))
+		states = fmt.Errorf("the job's result %w in %s", publish.ErrPublished, decide.Paths(u.published))
 		if u.inDoubt {
-			states = fmt.Errorf("%w, and %w in %s", states, storage.ErrMaybePublished, rest)
+			states = fmt.Errorf("%w, and %w in %s", states, publish.ErrMaybePublished, rest)
 		} else if len(u.rest) > 0 {
 			states = fmt.Errorf("%w, but not in %s", states, rest)
 		}
 	case u.inDoubt:
-		states = fmt.Errorf("%s %w", rest, storage.ErrMaybePublished)
+		states = fmt.Errorf("%s %w", rest, publish.ErrMaybePublished)
 	case u.refused() && len(u.rest) < len(j.Graph.Sinks()):
 		states = fmt.Errorf("an earlier try has published the other outputs, but not %s", rest)
 	default:
@@ -71,7 +71,7 @@ func (j *Job) commitAdvice(u unfinishedCommit) string {
 		advice += " to find out, and"
 	}
 	advice += " to complete the commit"
-	unseen := u.recorded && j.mayBeOnCluster() && errors.Is(u.cause, storage.ErrNotVisible)
+	unseen := u.recorded && j.mayBeOnCluster() && errors.Is(u.cause, publish.ErrNotVisible)
 	if j.Graph.Run.Finishes {
 		advice += ", or give it up with fletch runs abandon"
 	}

@@ -6,8 +6,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/coord/outcome"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // sinkOutcome is how the commit of one sink has ended.
@@ -31,11 +31,11 @@ const (
 func (j *Job) classify(n *plan.Node, err error, repeated bool) sinkOutcome {
 	o := sinkOutcome{failure: j.failureOf(err), err: err}
 	switch {
-	case err == nil || errors.Is(err, storage.ErrLeftovers):
+	case err == nil || errors.Is(err, publish.ErrLeftovers):
 		o.published = outcome.Complete
-	case errors.Is(err, storage.ErrPublished):
+	case errors.Is(err, publish.ErrPublished):
 		o.published = outcome.Partly
-	case errors.Is(err, storage.ErrMaybePublished) || !j.provesUnpublished(n, o, repeated):
+	case errors.Is(err, publish.ErrMaybePublished) || !j.provesUnpublished(n, o, repeated):
 		o.published = outcome.Maybe
 	}
 	return o
@@ -56,8 +56,8 @@ func (j *Job) failureOf(err error) failure {
 }
 
 func isLost(err error) bool {
-	return errors.Is(err, storage.ErrNotStaged) || errors.Is(err, exec.ErrNotStaged) ||
-		errors.Is(err, storage.ErrConflict)
+	return errors.Is(err, publish.ErrNotStaged) || errors.Is(err, exec.ErrNotStaged) ||
+		errors.Is(err, publish.ErrConflict)
 }
 
 // provesUnpublished reports whether a failure shows that no try has committed the sink.

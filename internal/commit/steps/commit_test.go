@@ -9,9 +9,9 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/coord/outcome"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
-	"fletch/storage"
 )
 
 func TestFilesAfterATryInDoubt(t *testing.T) {
@@ -27,7 +27,7 @@ func TestFilesAfterATryInDoubt(t *testing.T) {
 		"a cluster":               {err: broken, want: outcome.Maybe},
 		"one worker refuses":      {err: fault.OfMachine(refusal), want: outcome.Maybe},
 		"all workers refuse":      {err: refusal, want: outcome.Maybe},
-		"nothing is staged":       {err: storage.ErrNotStaged, want: outcome.No},
+		"nothing is staged":       {err: publish.ErrNotStaged, want: outcome.No},
 		"the run can't be opened": {run: unreadable, want: outcome.Maybe},
 	} {
 		g := &plan.Graph{Nodes: []plan.Node{{Kind: plan.Sink, Sink: &plan.Location{Path: "a"}}}}
@@ -35,7 +35,7 @@ func TestFilesAfterATryInDoubt(t *testing.T) {
 		job := &Job{ID: "job-1", Graph: g, Process: test.process}
 		job.Files = func(string, *plan.Node) Sink { return commits{commit: func() error { return test.err }} }
 		got := job.Commit(t.Context(), nil, nil, outcome.Tries{MayHaveCommitted: true})
-		if got.Published != test.want || errors.Is(got.Err, storage.ErrMaybePublished) != (test.want == outcome.Maybe) {
+		if got.Published != test.want || errors.Is(got.Err, publish.ErrMaybePublished) != (test.want == outcome.Maybe) {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}

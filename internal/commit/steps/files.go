@@ -9,9 +9,9 @@ import (
 	"syscall"
 
 	"fletch/fault"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
-	"fletch/storage"
 )
 
 // Shared is a directory of files that the processes of a cluster write together.
@@ -27,24 +27,24 @@ func (s Shared) Begin(context.Context) error {
 	if err := s.checkHidden(); err != nil {
 		return err
 	}
-	return storage.Stage(s.ID, s.Location)
+	return publish.Stage(s.ID, s.Location)
 }
 
 // Commit publishes the output.
 func (s Shared) Commit(_ context.Context, parts, quarantine []plan.Part) error {
-	o, err := storage.AdoptOutput(s.ID, s.Location)
+	o, err := publish.AdoptOutput(s.ID, s.Location)
 	if err == nil {
 		err = s.checkHidden()
 	}
 	if err != nil { // another process may have opened it
-		return fmt.Errorf("output %s %w: %w", s.Location.Path, storage.ErrMaybePublished, err)
+		return fmt.Errorf("output %s %w: %w", s.Location.Path, publish.ErrMaybePublished, err)
 	}
 	return o.Publish(parts, quarantine...)
 }
 
 // Renew implements Sink.
 func (s Shared) Renew(ctx context.Context, hold Hold) error {
-	o, err := storage.AdoptOutput(s.ID, s.Location)
+	o, err := publish.AdoptOutput(s.ID, s.Location)
 	if err != nil {
 		return err
 	}
@@ -53,7 +53,7 @@ func (s Shared) Renew(ctx context.Context, hold Hold) error {
 
 // Cleanup removes the staged files and the reservation.
 func (s Shared) Cleanup(context.Context) error {
-	o, err := storage.AdoptOutput(s.ID, s.Location)
+	o, err := publish.AdoptOutput(s.ID, s.Location)
 	if err != nil {
 		return err
 	}
@@ -64,8 +64,8 @@ func (s Shared) Cleanup(context.Context) error {
 // some are not. A file system that is not mounted looks like an empty directory.
 func (j *Job) Staged() (some, missing bool) {
 	for _, n := range j.sinks() {
-		if dir, ok := storage.Directory(n.Sink.Path); ok && n.WritesFiles() {
-			seen := storage.SeesStaged(storage.OutputID(j.ID, n.ID), dir, n.Sink.ByManifest)
+		if dir, ok := publish.Directory(n.Sink.Path); ok && n.WritesFiles() {
+			seen := publish.SeesStaged(publish.OutputID(j.ID, n.ID), dir, n.Sink.ByManifest)
 			some, missing = some || seen, missing || !seen
 		}
 	}
@@ -77,7 +77,7 @@ func (j *Job) CheckVacant() error {
 	var errs []error
 	for _, n := range j.sinks() {
 		if n.WritesFiles() {
-			errs = append(errs, named(n, storage.Vacant(*n.Sink)))
+			errs = append(errs, named(n, publish.Vacant(*n.Sink)))
 		}
 	}
 	return errors.Join(errs...)
@@ -86,7 +86,7 @@ func (j *Job) CheckVacant() error {
 // checkHidden refuses an output that would replace or extend what is hidden from jobs. The sandbox protects those paths as well, but its errors
 // would not say why.
 func (s Shared) checkHidden() error {
-	path, ok := storage.Directory(s.Location.Path)
+	path, ok := publish.Directory(s.Location.Path)
 	if !ok || s.Location.Mode == plan.Create {
 		return nil
 	}

@@ -13,12 +13,13 @@ import (
 	"fletch/internal/commit/steps/overview"
 	"fletch/internal/files/consumed"
 	"fletch/internal/files/fileref"
+	"fletch/internal/files/jobinput"
 	"fletch/internal/files/ledger"
+	"fletch/internal/files/listing"
 	"fletch/internal/files/newfiles"
 	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 	"fletch/report"
-	"fletch/storage"
 )
 
 // Find is like Runs, but describes the runs that have read or written a file, which may have moved or be gone.
@@ -158,8 +159,8 @@ func (in *inspection) newForFirstOutput(ctx context.Context, l *lister) (files [
 	if slices.ContainsFunc(l.roots(), (*plan.Node).HasPosition) {
 		in.warn("new rows of tables and connectors are not shown while a run is unfinished or an output can't be read")
 	}
-	var scope storage.Scope
-	if scope.Roots, err = storage.Roots(l.graph); err != nil {
+	var scope jobinput.Scope
+	if scope.Roots, err = listing.Roots(l.graph); err != nil {
 		return nil, err
 	}
 	sink := in.facts.Outputs[first].Sink
@@ -169,7 +170,7 @@ func (in *inspection) newForFirstOutput(ctx context.Context, l *lister) (files [
 			return err
 		}
 		scope.Add(stored, newfiles.Output{View: view, Upserts: !sink.Appends()})
-		listing, err := storage.ListInputs(ctx, l.graph, l.stages, scope)
+		listing, err := jobinput.List(ctx, l.graph, l.stages, scope)
 		if err != nil {
 			return err
 		}

@@ -7,8 +7,9 @@ import (
 	"sync"
 
 	"fletch/internal/commit/runs"
+	"fletch/internal/files/leases"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // Hold is how a job holds what it has staged.
@@ -70,12 +71,12 @@ const maxTakeovers = 3
 func (r *run) begin(ctx context.Context, n *plan.Node) error {
 	for tries := 0; ; tries++ {
 		err := r.sink(n).Begin(ctx)
-		reserved, _ := errors.AsType[*storage.ReservedError](err)
+		reserved, _ := errors.AsType[*leases.ReservedError](err)
 		if reserved == nil || !n.WritesFiles() || tries == maxTakeovers {
 			return err
 		}
 		stop := r.announce(reserved.Holder)
-		free, failed := storage.TakeOver(ctx, *n.Sink)
+		free, failed := publish.TakeOver(ctx, *n.Sink)
 		if stop(); !free {
 			return errors.Join(failed, err)
 		}
@@ -83,8 +84,8 @@ func (r *run) begin(ctx context.Context, n *plan.Node) error {
 }
 
 // RenewOutput is Sink.Renew for an output of files.
-func RenewOutput(ctx context.Context, o storage.Output, hold Hold) error {
-	switch leased, ok := o.(storage.Leased); {
+func RenewOutput(ctx context.Context, o publish.Output, hold Hold) error {
+	switch leased, ok := o.(leases.Leased); {
 	case !ok:
 		return nil
 	case hold != Leased:

@@ -11,8 +11,8 @@ import (
 	"fletch/format/sink"
 	"fletch/format/textio"
 	"fletch/internal/coord/outcome"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // tryOnCluster performs the steps of a try of a named run. If it is cut off, its commit does not reach the outputs.
@@ -29,7 +29,7 @@ func tryOnCluster(t *testing.T, id string, outputs []string, cutOff bool) error 
 	job := &Job{ID: id, Graph: g, Program: declared.Program(), Files: func(id string, n *plan.Node) Sink {
 		s := Shared{ID: id, Location: *n.Sink}
 		if cutOff {
-			return commits{s, func() error { return storage.ErrMaybePublished }}
+			return commits{s, func() error { return publish.ErrMaybePublished }}
 		}
 		return s
 	}}
@@ -50,13 +50,13 @@ func TestTakeoverOfADecidedOutput(t *testing.T) {
 	for count := 1; count <= 2; count++ {
 		dir, single := t.TempDir(), count == 1
 		outputs := []string{dir + "/a", dir + "/b"}[:count]
-		if err := tryOnCluster(t, "job-1", outputs, true); !errors.Is(err, storage.ErrMaybePublished) {
+		if err := tryOnCluster(t, "job-1", outputs, true); !errors.Is(err, publish.ErrMaybePublished) {
 			t.Fatal(err)
 		}
-		if free, err := storage.TakeOver(t.Context(), plan.Location{Path: outputs[0]}); free != single || err != nil {
+		if free, err := publish.TakeOver(t.Context(), plan.Location{Path: outputs[0]}); free != single || err != nil {
 			t.Fatalf("of %d outputs, the first is free: %t, %v", count, free, err)
 		}
-		if err := tryOnCluster(t, "job-2", outputs, false); errors.Is(err, storage.ErrNotStaged) != single {
+		if err := tryOnCluster(t, "job-2", outputs, false); errors.Is(err, publish.ErrNotStaged) != single {
 			t.Fatalf("with %d outputs, the second try ends with %v", count, err)
 		}
 		err := tryOnCluster(t, "job-3", outputs, false)

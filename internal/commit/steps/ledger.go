@@ -8,8 +8,8 @@ import (
 	"fletch/internal/commit/runs"
 	"fletch/internal/files/ledger"
 	"fletch/internal/files/manifest"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // The keys under which a connector stores the ledger of its destination.
@@ -40,7 +40,7 @@ func (j *Job) openLedgers(ctx context.Context) (all ledgers, err error) {
 // openLedger reads the ledger of a sink that stores state.
 func (j *Job) openLedger(ctx context.Context, n *plan.Node) (l *ledger.Ledger, err error) {
 	if n.WritesFiles() {
-		l, err = storage.OpenLedger(ctx, *n.Sink)
+		l, err = publish.OpenLedger(ctx, *n.Sink)
 	} else {
 		_, l, err = connectorStore{j.Program[n.ID].In(j.Graph)}.openLedger(ctx)
 	}

@@ -11,10 +11,10 @@ import (
 	"fletch/internal/commit/checkpoint"
 	"fletch/internal/commit/decide"
 	"fletch/internal/files/ledger"
+	"fletch/internal/files/pathname"
 	"fletch/internal/plan"
 	"fletch/internal/plan/planner"
 	"fletch/internal/plan/planner/current"
-	"fletch/storage"
 )
 
 // List lists the sources that lead to a sink, and looks for what earlier runs have left. partitions is the job's setting. The warnings are
@@ -62,7 +62,7 @@ func (j *Job) list(ctx context.Context, partitions int) (l plan.Listing, warning
 		return l, nil, err
 	}
 	l.Found = map[int]plan.Found{}
-	warnings = slices.Concat(warnings, ls.decision.Warnings, ls.warnings, storage.Warnings(g))
+	warnings = slices.Concat(warnings, ls.decision.Warnings, ls.warnings, pathname.Warnings(g))
 	if search != nil && search.Resumes() && !ls.decision.Retries {
 		warnings = append(warnings, "this job resumes an earlier run, whose data is from "+decide.Age(g.Submitted, time.Now()))
 	}

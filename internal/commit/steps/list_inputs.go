@@ -8,10 +8,11 @@ import (
 	"fletch/fault"
 	"fletch/internal/commit/decide"
 	"fletch/internal/commit/runs"
+	"fletch/internal/files/jobinput"
 	"fletch/internal/files/ledger"
+	"fletch/internal/files/listing"
 	"fletch/internal/files/newfiles"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // roots returns the nodes at which stages begin. A source that leads to no sink is not among them, and keeps its
@@ -36,7 +37,7 @@ func (l *lister) nameSources(context.Context) (err error) {
 			}
 		}
 	}
-	f.Roots, err = storage.Roots(g)
+	f.Roots, err = listing.Roots(g)
 	return err
 }
 
@@ -169,9 +170,9 @@ func (l *lister) compared() []*plan.Node {
 	})
 }
 
-func (l *lister) listFiles(ctx context.Context) (*storage.InputListing, error) {
+func (l *lister) listFiles(ctx context.Context) (*jobinput.Listing, error) {
 	g, d := l.graph, &l.decision
-	scope := storage.Scope{Request: newfiles.RequestOf(g), Roots: l.facts.Roots, Repairs: g.Repair() != ""}
+	scope := jobinput.Scope{Request: newfiles.RequestOf(g), Roots: l.facts.Roots, Repairs: g.Repair() != ""}
 	scope.IsOriginal = d.Pinned.IsOriginal(g, d.Partial)
 	for _, n := range l.compared() {
 		var gaps []string
@@ -186,7 +187,7 @@ func (l *lister) listFiles(ctx context.Context) (*storage.InputListing, error) {
 			Done:    d.Actions[n.ID] != decide.Compute,
 		})
 	}
-	files, err := storage.ListInputs(ctx, g, l.stages, scope)
+	files, err := jobinput.List(ctx, g, l.stages, scope)
 	if err != nil {
 		return nil, err
 	}

@@ -10,10 +10,10 @@ import (
 	"fletch/fault"
 	"fletch/internal/commit/decide"
 	"fletch/internal/commit/repair"
+	"fletch/internal/files/jobinput"
 	"fletch/internal/files/ledger"
 	"fletch/internal/files/newfiles"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 func (l *lister) readHistories(ctx context.Context) (err error) {
@@ -85,7 +85,7 @@ func (l *lister) checkUpstreamsUnchanged(ctx context.Context) error {
 }
 
 // listPresent lists all files, including the consumed ones.
-func (l *lister) listPresent(ctx context.Context) (*storage.InputListing, error) {
+func (l *lister) listPresent(ctx context.Context) (*jobinput.Listing, error) {
 	files, err := l.listFiles(ctx)
 	if err != nil {
 		return nil, err
@@ -110,7 +110,7 @@ func (l *lister) listPresent(ctx context.Context) (*storage.InputListing, error)
 }
 
 // narrow reduces the listing to the repair's choice, and completes the decision with the fingerprints of these files.
-func (l *lister) narrow(ctx context.Context, files *storage.InputListing) error {
+func (l *lister) narrow(ctx context.Context, files *jobinput.Listing) error {
 	choice, listing := l.decision.Choice, l.facts.Listing
 	if err := files.Narrow(ctx, choice.Recorded, choice.Omitted); err != nil {
 		return err

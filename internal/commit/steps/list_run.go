@@ -15,8 +15,8 @@ import (
 	"fletch/internal/commit/dirstore"
 	"fletch/internal/commit/runs"
 	"fletch/internal/files/ledger"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // lister gathers the facts for the decision of a job.
@@ -148,7 +148,7 @@ func (l *lister) findCommits(ctx context.Context) (err error) {
 	for _, run := range l.facts.Runs {
 		for _, o := range run.Outputs {
 			if n := sinks[o.Key]; err == nil && run.Name == "" && o.State != runs.Begun && n != nil && n.WritesFiles() {
-				l.facts.Committed[o.ID], err = storage.PublishedBy(ctx, n.Sink.Path, o.ID)
+				l.facts.Committed[o.ID], err = publish.PublishedBy(ctx, n.Sink.Path, o.ID)
 			}
 		}
 	}

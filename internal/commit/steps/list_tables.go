@@ -13,9 +13,9 @@ import (
 	"fletch/fault"
 	"fletch/internal/commit/repair"
 	"fletch/internal/files/fileref"
+	"fletch/internal/files/pathname"
 	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
-	"fletch/storage"
 )
 
 // maxTableListings is how many tables are listed at once. Each takes several round trips in a row.
@@ -146,7 +146,7 @@ func tableName(n *plan.Node) string { return tableAt(n.Source.Patterns[0]) }
 func tableAt(name string) string {
 	if strings.Contains(name, "://") {
 		name, _, _ = strings.Cut(name, "?")
-	} else if absolute, err := storage.Absolute(name); err == nil {
+	} else if absolute, err := pathname.Absolute(name); err == nil {
 		name = path.Clean(absolute)
 	}
 	if i := strings.LastIndex(name, "/metadata/"); i >= 0 && strings.Contains(name[i:], ".metadata.json") { // each version of Iceberg has its own file

@@ -6,8 +6,8 @@ import (
 	"sync"
 
 	"fletch/internal/files/fileref"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // Probe finds out what the stores of a job's outputs can do, while the job lists its inputs.
@@ -42,7 +42,7 @@ func (j *Job) probe(ctx context.Context, n *plan.Node) (err error) {
 		}
 	} else if n.WritesFiles() {
 		var ignores bool
-		ignores, err = storage.IgnoresConditions(ctx, *n.Sink)
+		ignores, err = publish.IgnoresConditions(ctx, *n.Sink)
 		if n.Sink.Mode == plan.Append {
 			if _, options := plan.SplitOptions(n.Sink.Path); ignores && !fileref.HasSingleWriter(options) {
 				return fileref.ErrIgnoresConditions

@@ -15,8 +15,8 @@ import (
 	"fletch/format/source"
 	"fletch/format/textio"
 	"fletch/internal/coord/outcome"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // pipeline appends the files in the directory in to the outputs first and second, with the steps of a cluster.
@@ -100,7 +100,7 @@ func (p pipeline) run(l load) error {
 
 // writePart stands in for the job's tasks.
 func (p pipeline) writePart(job *Job, n *plan.Node, splits []plan.Split) plan.Part {
-	output, err := storage.JoinOutput(job.outputID(n), *n.Sink)
+	output, err := publish.JoinOutput(job.outputID(n), *n.Sink)
 	p.must(err)
 	w, err := output.Create("attempt", 0)
 	p.must(err)

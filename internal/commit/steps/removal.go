@@ -10,9 +10,9 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/commit/repair"
+	"fletch/internal/files/jobinput"
 	"fletch/internal/files/ledger"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // Only an output can say whether it still has a run's rows as they were written. A repair asks each one three times: in
@@ -37,7 +37,7 @@ func needsNoRemoval(n *plan.Node, r *plan.Removal) bool {
 // checkRemoval returns an error unless a sink can make a removal exactly. id is empty before anything is staged.
 func (j *Job) checkRemoval(ctx context.Context, n *plan.Node, r *plan.Removal, id string, receipts []string) error {
 	if n.WritesFiles() {
-		return j.refusal(n, storage.CheckRemoval(ctx, *n.Sink, *r))
+		return j.refusal(n, jobinput.CheckRemoval(ctx, *n.Sink, *r))
 	}
 	op := j.Program[n.ID].In(j.Graph)
 	check := stepsFor(op, plan.RunCommit{Job: j.Graph.Job, Run: j.Graph.Run.ID, Removal: r}).CheckRemoval

@@ -12,8 +12,9 @@ import (
 	"fletch/internal/commit/dirstore"
 	"fletch/internal/commit/runs"
 	"fletch/internal/diag/failpoint"
+	"fletch/internal/files/provider"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // try is what the list step has chosen for the other steps. It travels as plan.Progress.State.
@@ -75,7 +76,7 @@ func (j *Job) openRecord(ctx context.Context) (*runs.Record, error) {
 	if err != nil {
 		return nil, j.unlessOptional(err)
 	}
-	folder.Folder = storage.NoMoreReadable(folder.Folder, g.Outputs())
+	folder.Folder = provider.NoMoreReadable(folder.Folder, g.Outputs())
 	return &runs.Record{Store: folder, Graph: g, Job: j.ID}, nil
 }
 
@@ -138,16 +139,16 @@ func (r *run) fence(ctx context.Context, n *plan.Node, id string) (published boo
 	if err := r.discard(ctx, n, id); err != nil {
 		return false, err
 	}
-	return storage.PublishedBy(ctx, n.Sink.Path, id)
+	return publish.PublishedBy(ctx, n.Sink.Path, id)
 }
 
 // discard removes what is staged under an ID. That may be of a try that is only frozen.
 func (r *run) discard(ctx context.Context, n *plan.Node, id string) error {
 	if n.WritesFiles() && id != r.outputID(n) {
-		if _, onDisk := storage.Directory(n.Sink.Path); onDisk { // also what a process has left that died while it began the output
-			defer storage.SweepOutput(n.Sink.Path)
+		if _, onDisk := publish.Directory(n.Sink.Path); onDisk { // also what a process has left that died while it began the output
+			defer publish.SweepOutput(n.Sink.Path)
 		}
-		return named(n, storage.Revoke(id, *n.Sink))
+		return named(n, publish.Revoke(id, *n.Sink))
 	}
 	return named(n, r.sinkAs(n, id, *n.Sink).Cleanup(ctx))
 }
@@ -243,7 +244,7 @@ func (r *run) settle(ctx context.Context, succeeded bool, uncommitted int) error
 // mayBeEvicted reports whether a cluster gives up an earlier try's output that it has failed to commit. Its commit never finds that lost, because a
 // worker can't tell a takeover from a file system that it lacks. For the same reason, computing the output again must not be able to double records.
 func (r *run) mayBeEvicted(n *plan.Node, o runs.Output) bool {
-	_, onDisk := storage.Directory(n.Sink.Path)
+	_, onDisk := publish.Directory(n.Sink.Path)
 	return onDisk && r.Process == "" && r.hold() == Kept && o.State == runs.Committing && o.ID != r.outputID(n) &&
 		(r.Graph.TakesTurns() || r.Graph.OnlyNew() || !n.Appends())
 }

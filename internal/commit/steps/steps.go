@@ -24,8 +24,8 @@ import (
 	"fletch/internal/coord/outcome"
 	"fletch/internal/diag/failpoint"
 	"fletch/internal/files/consumed"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // Job performs the steps of one job. Its methods may be called concurrently.
@@ -57,7 +57,7 @@ func (j *Job) Listed(g *plan.Graph) *Job {
 type Sink interface {
 	// Begin checks the output, and prepares it for the attempts.
 	Begin(ctx context.Context) error
-	// Commit makes the winners' parts visible. Its errors are like those of storage.Output.Publish.
+	// Commit makes the winners' parts visible. Its errors are like those of publish.Output.Publish.
 	Commit(ctx context.Context, parts, quarantine []plan.Part) error
 	// Renew renews or strengthens the hold on what is staged.
 	Renew(ctx context.Context, hold Hold) error
@@ -91,13 +91,13 @@ func (j *Job) outputID(n *plan.Node) string {
 	if n.Connector != nil {
 		return j.SinkID(n.ID)
 	}
-	return storage.OutputID(j.ID, n.ID)
+	return publish.OutputID(j.ID, n.ID)
 }
 
 // SinkID returns the ID that a connector's sink gets. A client may use a job's ID again, on another cluster or once the job is forgotten, so
 // it includes the time of the submission.
 func (j *Job) SinkID(sink int) string {
-	return storage.OutputID(j.ID, sink) + "-" + strconv.FormatUint(uint64(j.Graph.Submitted), 36)
+	return publish.OutputID(j.ID, sink) + "-" + strconv.FormatUint(uint64(j.Graph.Submitted), 36)
 }
 
 // sinks returns the sinks that the job commits.

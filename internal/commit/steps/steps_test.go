@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"fletch/internal/coord/outcome"
+	"fletch/internal/files/publish"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // commits is a sink whose Commit calls a function.
@@ -23,7 +23,7 @@ type commits struct {
 func (c commits) Commit(context.Context, []plan.Part, []plan.Part) error { return c.commit() }
 
 func TestCommitSaysWhatIsPublished(t *testing.T) {
-	broken, published, leftovers, maybe := errors.New("broken"), storage.ErrPublished, storage.ErrLeftovers, storage.ErrMaybePublished
+	broken, published, leftovers, maybe := errors.New("broken"), publish.ErrPublished, publish.ErrLeftovers, publish.ErrMaybePublished
 	for _, test := range []struct {
 		errs   []error // of the outputs a, b and c that are tried
 		begins string

@@ -139,7 +139,7 @@ func (o *output) consumeHashes(files ...ledger.Input) {
 	o.check(o.commit(plan.Location{Mode: plan.Append, Consumes: change.Encode(), Update: update}))
 }
 
-// list gathers the facts as package storage does. No other files exist.
+// list gathers the facts as package jobinput does. No other files exist.
 func (o *output) list(files []ledger.Input) (*ledger.Position, newfiles.Facts) {
 	p, err := o.open().Position(o.job)
 	o.check(err)

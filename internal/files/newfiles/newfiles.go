@@ -1,5 +1,5 @@
 // Package newfiles is the part of decide.Decide that says which listed files an incremental job reads. It is pure. It
-// is a package of its own because storage.Inputs needs it too.
+// is a package of its own because jobinput.Splits needs it too.
 package newfiles
 
 import (

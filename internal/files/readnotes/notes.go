@@ -89,7 +89,7 @@ func (n *Notes) Unended() []Unended {
 
 type counterKey struct{}
 
-// CountBytes returns a context with which storage.OpenRange adds what is read from its files to bytes. That shows how
+// CountBytes returns a context with which provider.OpenRange adds what is read from its files to bytes. That shows how
 // far a task is in a compressed file, whatever its format. Files of blocks are not counted.
 func CountBytes(ctx context.Context, bytes *atomic.Int64) context.Context {
 	return context.WithValue(ctx, counterKey{}, bytes)

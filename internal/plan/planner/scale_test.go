@@ -81,7 +81,7 @@ func runsOf(tasks []plan.Task) (runs []string) {
 	return runs
 }
 
-// oneFile returns the splits of a file, as package storage makes them.
+// oneFile returns the splits of a file, as package listing makes them.
 func oneFile(size int64) (splits []plan.Split) {
 	each := min(max(size/8, 4<<20), 128<<20)
 	for at := int64(0); at < size; at += each {

@@ -16,10 +16,10 @@ import (
 	"fletch/engine"
 	"fletch/fault"
 	"fletch/internal/auth/mask"
+	"fletch/internal/files/pathname"
 	"fletch/internal/plan"
 	"fletch/internal/sys/machine"
 	"fletch/internal/sys/platform"
-	"fletch/storage"
 )
 
 // An answer is a sequence of parts. Each part is a byte for its kind, the length in four bytes (little-endian), and a
@@ -165,7 +165,7 @@ func describe(w io.Writer, load Loader, path, sha256 string, args []string) (*pl
 	}
 	graph, err := job.Submission()
 	if err == nil {
-		err = errors.Join(storage.AbsoluteInputs(graph), storage.AbsoluteOutputs(graph))
+		err = errors.Join(pathname.AbsoluteInputs(graph), pathname.AbsoluteOutputs(graph))
 	}
 	return graph, fault.WithClass(fault.Permanent, err)
 }

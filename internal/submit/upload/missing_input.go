@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"fletch/internal/files/listing"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // lookTimeout limits the search for an input that the workers lack.
@@ -22,7 +22,7 @@ func explainMissingInput(ctx context.Context, err error) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
 	defer cancel()
-	if _, absent := storage.Splits(ctx, []string{missing.Pattern}); absent != nil {
+	if _, absent := listing.Splits(ctx, []string{missing.Pattern}); absent != nil {
 		return err
 	}
 	return fmt.Errorf("%w\n\n%s exists on this machine, but not on the worker that looked for it. Submitting a job does not "+

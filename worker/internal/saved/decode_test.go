@@ -17,7 +17,7 @@ import (
 
 	"fletch/engine"
 	"fletch/internal/data/batch"
-	"fletch/storage"
+	"fletch/internal/files/provider"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write the stored results of the current format, if there are none")
@@ -106,7 +106,7 @@ func TestEveryDamagedByteIsFound(t *testing.T) {
 			}
 		}
 	}
-	if kept := must(s.folder.Get(t.Context(), storage.Info{Name: ".damaged-" + name, Size: 8})); !bytes.Equal(kept, whole[:8]) {
+	if kept := must(s.folder.Get(t.Context(), provider.Info{Name: ".damaged-" + name, Size: 8})); !bytes.Equal(kept, whole[:8]) {
 		t.Errorf("%q was set aside", kept)
 	}
 }
@@ -152,7 +152,7 @@ func hostile(t testing.TB) (content []byte, try func(testing.TB, []byte)) {
 	}
 }
 
-type discarding struct{ storage.Folder }
+type discarding struct{ provider.Folder }
 
 func (discarding) Put(context.Context, string, []byte) error { return nil }
 

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"fletch/storage"
+	"fletch/internal/files/provider"
 )
 
 const day = 24 * time.Hour
@@ -108,7 +108,7 @@ func TestExpiryOfRandomIDs(t *testing.T) {
 		s := openAged(t, root, day)
 		for i, id := range []uint64{1, math.MaxUint64} {
 			p := must(s.write(t.Context(), topLevel, batchOf(result[string]{keyOf(i), time.Now().UTC(), int64(i), ""})))[0]
-			content := must(s.folder.Get(t.Context(), storage.Info{Name: p.name(), Size: int64(p.bytes)}))
+			content := must(s.folder.Get(t.Context(), provider.Info{Name: p.name(), Size: int64(p.bytes)}))
 			check(t, s.folder.Delete(t.Context(), p.name()))
 			p.id = id
 			check(t, s.folder.Put(t.Context(), p.name(), content))

@@ -8,7 +8,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/storage"
+	"fletch/internal/files/provider"
 )
 
 // load is a segment that a goroutine reads and decodes.
@@ -28,7 +28,7 @@ func (s *Store) startLoad(ctx context.Context, p segment) *load {
 		defer close(l.done)
 		if p.bytes > maxBytes {
 			l.damage = errors.New("it is larger than any that Fletch writes")
-		} else if l.content, l.err = s.folder.Get(ctx, storage.Info{Name: p.name(), Size: int64(p.bytes)}); l.err == nil {
+		} else if l.content, l.err = s.folder.Get(ctx, provider.Info{Name: p.name(), Size: int64(p.bytes)}); l.err == nil {
 			l.batches, l.damage = s.decode(p, l.content)
 		}
 	}()
@@ -39,7 +39,7 @@ func (s *Store) startLoad(ctx context.Context, p segment) *load {
 func (s *Store) finishLoad(ctx context.Context, l *load) ([]arrow.Record, error) {
 	<-l.done
 	switch {
-	case errors.Is(l.err, storage.ErrGone):
+	case errors.Is(l.err, provider.ErrGone):
 		return nil, nil
 	case errors.Is(l.err, fs.ErrPermission):
 		s.cfg.Warn(fmt.Sprintf("this user may not read some results in %s, so their calls are made again", s.folder))

@@ -20,8 +20,8 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/internal/data/batch"
-	"fletch/storage/object"
-	"fletch/storage/object/objecttest"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/objecttest"
 )
 
 // buckets has the *objecttest.Memory of each bucket of the scheme bucket.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/storage"
+	"fletch/internal/files/provider"
 )
 
 // isSmall reports whether so many bytes are worth merging with more.
@@ -64,7 +64,7 @@ func (s *Store) merge(ctx context.Context, segments []segment) ([]segment, error
 		return nil, nil
 	}
 	merging := *s // the segments may be those of jobs with other outputs
-	merging.folder = storage.NoMoreReadable(s.folder, paths)
+	merging.folder = provider.NoMoreReadable(s.folder, paths)
 	merged, err := merging.write(ctx, level, batches...)
 	if err != nil {
 		return nil, err

@@ -11,12 +11,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"fletch/storage"
+	"fletch/internal/files/provider"
 )
 
 // stepped calls a function before and after each operation of a folder, and between the files of a listing. Its error ends the operation.
 type stepped struct {
-	storage.Folder
+	provider.Folder
 	step func() error
 }
 
@@ -27,8 +27,8 @@ func (f stepped) around(do func() error) error {
 	return errors.Join(do(), f.step())
 }
 
-func (f stepped) List(ctx context.Context, prefix string, wanted func(string) bool) iter.Seq2[storage.Info, error] {
-	return func(yield func(storage.Info, error) bool) {
+func (f stepped) List(ctx context.Context, prefix string, wanted func(string) bool) iter.Seq2[provider.Info, error] {
+	return func(yield func(provider.Info, error) bool) {
 		for file, err := range f.Folder.List(ctx, prefix, wanted) {
 			if !yield(file, errors.Join(err, f.step())) {
 				return
@@ -37,7 +37,7 @@ func (f stepped) List(ctx context.Context, prefix string, wanted func(string) bo
 	}
 }
 
-func (f stepped) Get(ctx context.Context, file storage.Info) (content []byte, err error) {
+func (f stepped) Get(ctx context.Context, file provider.Info) (content []byte, err error) {
 	return content, f.around(func() error {
 		content, err = f.Folder.Get(ctx, file)
 		return err

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"fletch/storage"
+	"fletch/internal/files/provider"
 )
 
 func TestMergedSegmentKeepsTheModeOfItsSources(t *testing.T) {
@@ -32,9 +32,9 @@ func TestMergedSegmentKeepsTheModeOfItsSources(t *testing.T) {
 	}
 }
 
-type forbidden struct{ storage.Folder }
+type forbidden struct{ provider.Folder }
 
-func (forbidden) Get(context.Context, storage.Info) ([]byte, error) { return nil, fs.ErrPermission }
+func (forbidden) Get(context.Context, provider.Info) ([]byte, error) { return nil, fs.ErrPermission }
 
 func TestAnotherUsersSegmentIsSkipped(t *testing.T) {
 	root := t.TempDir()

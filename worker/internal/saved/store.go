@@ -24,7 +24,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/storage"
+	"fletch/internal/files/provider"
 )
 
 const (
@@ -37,7 +37,7 @@ const (
 // Store is one task's access to saved results. One goroutine may use it at a time.
 type Store struct {
 	cfg    exec.SavedSpec
-	folder storage.Folder
+	folder provider.Folder
 	stored *arrow.Schema       // of the segments
 	types  uint64              // see typesOf
 	small  [topLevel][]segment // that wait to be merged, by level
@@ -56,9 +56,9 @@ func Open(ctx context.Context, cfg exec.SavedSpec) (*Store, error) {
 	s := &Store{cfg: cfg, stored: fileSchema(cfg.Schema)}
 	s.types = typesOf(s.stored)
 	var err error
-	if s.folder, err = storage.OpenFolder(ctx, cfg.Root, cfg.Name+"/"+cfg.Version); err == nil {
+	if s.folder, err = provider.OpenFolder(ctx, cfg.Root, cfg.Name+"/"+cfg.Version); err == nil {
 		err = s.probe(ctx)
-		s.folder = storage.NoMoreReadable(s.folder, cfg.Outputs)
+		s.folder = provider.NoMoreReadable(s.folder, cfg.Outputs)
 	}
 	if err == nil {
 		err = s.agreeOnAge(ctx)
@@ -78,7 +78,7 @@ func (s *Store) probe(ctx context.Context) error {
 	if err := s.folder.Put(ctx, name, []byte{'\n'}); err != nil {
 		return err
 	}
-	if _, err := s.folder.Get(ctx, storage.Info{Name: name, Size: 1}); err != nil && !errors.Is(err, storage.ErrGone) { // another job may probe, too
+	if _, err := s.folder.Get(ctx, provider.Info{Name: name, Size: 1}); err != nil && !errors.Is(err, provider.ErrGone) { // another job may probe, too
 		return err
 	}
 	return s.folder.Delete(ctx, name)

@@ -14,9 +14,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/fault"
+	"fletch/internal/files/provider"
+	"fletch/internal/files/storagetest"
 	"fletch/internal/sys/disktest"
-	"fletch/storage"
-	"fletch/storage/storagetest"
 )
 
 func TestSavesAndMerges(t *testing.T) {
@@ -61,7 +61,7 @@ func TestSmallJobsLeaveFewFiles(t *testing.T) {
 
 // counted counts the bytes that are put into a folder.
 type counted struct {
-	storage.Folder
+	provider.Folder
 	bytes int
 }
 

@@ -12,8 +12,8 @@ import (
 
 	"fletch/internal/commit/checkpoint"
 	"fletch/internal/data/zone"
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
-	"fletch/storage"
 )
 
 // storedCheckpoint reads the finished pieces of a checkpoint, or a single piece, without the job that wrote them.
@@ -24,7 +24,7 @@ type storedCheckpoint struct {
 
 // openCheckpoint returns the checkpoint with a name, which may be empty if the directory has only one.
 func openCheckpoint(ctx context.Context, dir, name string) (*storedCheckpoint, error) {
-	folder, err := storage.FolderAt(ctx, dir)
+	folder, err := provider.FolderAt(ctx, dir)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +44,7 @@ func openCheckpoint(ctx context.Context, dir, name string) (*storedCheckpoint, e
 
 // openPiece returns one piece of a directory.
 func openPiece(ctx context.Context, dir, name string) (*storedCheckpoint, error) {
-	folder, err := storage.FolderAt(ctx, dir)
+	folder, err := provider.FolderAt(ctx, dir)
 	if err != nil {
 		return nil, err
 	}

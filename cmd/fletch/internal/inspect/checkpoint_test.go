@@ -16,9 +16,9 @@ import (
 
 	"fletch/engine"
 	"fletch/format/textio"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/objecttest"
 	"fletch/local"
-	"fletch/storage/object"
-	"fletch/storage/object/objecttest"
 )
 
 type visit struct {

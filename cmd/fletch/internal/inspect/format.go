@@ -12,10 +12,10 @@ import (
 	"strings"
 
 	"fletch/format/textio"
+	"fletch/internal/files/content"
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
 	"fletch/internal/probe"
-	"fletch/storage"
-	"fletch/storage/content"
 )
 
 // The formats of files. The package of each has its name, followed by "io".
@@ -152,7 +152,7 @@ func (in *Input) formatOf(ctx context.Context, f plan.FileRange) (string, error)
 
 func readMagic(ctx context.Context, f plan.FileRange) ([]byte, error) {
 	f.Length = min(f.Size, 128)
-	opened, err := storage.OpenRange(ctx, f)
+	opened, err := provider.OpenRange(ctx, f)
 	if err != nil {
 		return nil, err
 	}

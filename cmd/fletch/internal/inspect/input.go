@@ -18,9 +18,10 @@ import (
 	"fletch/format/source"
 	"fletch/format/textio"
 	"fletch/format/warcio"
+	"fletch/internal/files/jobinput"
+	"fletch/internal/files/pathname"
 	"fletch/internal/plan"
 	"fletch/internal/probe"
-	"fletch/storage"
 )
 
 // Input is what is known about a table, or about the files of a pattern.
@@ -143,7 +144,7 @@ func (in *Input) source() *plan.Graph {
 
 // list finds the files as a job does. So it also refuses a URL with a secret, which messages and generated code would repeat.
 func (in *Input) list(ctx context.Context) error {
-	splits, err := storage.Inputs(ctx, in.source(), []plan.Stage{{}})
+	splits, err := jobinput.Splits(ctx, in.source(), []plan.Stage{{}})
 	if err != nil {
 		return cmp.Or(errors.Unwrap(err), err) // without the name of the operator
 	}
@@ -175,7 +176,7 @@ func sizeOf(files []plan.FileRange) (size int64) {
 // Absolute returns a pattern that names the same files from any directory.
 func (in *Input) Absolute() (string, error) {
 	g := in.source()
-	err := storage.AbsoluteInputs(g)
+	err := pathname.AbsoluteInputs(g)
 	return g.Nodes[0].Source.Patterns[0], err
 }
 

@@ -13,10 +13,10 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
+	"fletch/internal/files/provider"
 	"fletch/internal/plan"
 	"fletch/internal/probe"
 	"fletch/internal/text/units"
-	"fletch/storage"
 )
 
 // The readers need a file, and a pipe may never end. So its beginning is copied to a spool, which is examined as a
@@ -49,7 +49,7 @@ func openPipe(ctx context.Context, pattern string, config Config) (*Input, error
 	case term.IsTerminal(int(os.Stdin.Fd())):
 		return nil, errors.New("standard input is a terminal: pipe the data into the command, or name a file")
 	case isWholeFile(os.Stdin):
-		storage.SetStdin(os.Stdin)
+		provider.SetStdin(os.Stdin)
 		return &blank, blank.examineFiles(ctx)
 	}
 	return readPipe(ctx, blank, os.Stdin)
@@ -75,13 +75,13 @@ func readNamedPipe(ctx context.Context, blank Input) (*Input, error) {
 	}
 }
 
-// readPipe examines as much of a pipe as is necessary. The spool remains the standard input of package storage.
+// readPipe examines as much of a pipe as is necessary. The spool remains the standard input of package provider.
 func readPipe(ctx context.Context, blank Input, pipe io.Reader) (*Input, error) {
 	s, err := newSpool(pipe)
 	if err != nil {
 		return nil, err
 	}
-	storage.SetStdin(s.file)
+	provider.SetStdin(s.file)
 	for s.size < maxSpoolBytes {
 		if err := s.fill(ctx, min(max(2*s.size, firstSpoolBytes), maxSpoolBytes)); err != nil {
 			return nil, err

@@ -14,9 +14,9 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/format/textio"
+	"fletch/internal/files/content"
 	"fletch/internal/plan"
 	"fletch/internal/probe"
-	"fletch/storage/content"
 )
 
 const (

@@ -10,9 +10,9 @@ import (
 
 	"fletch/format/delta"
 	"fletch/format/iceberg"
+	"fletch/internal/files/listing"
 	"fletch/internal/plan"
 	"fletch/internal/probe"
-	"fletch/storage"
 )
 
 // IsTable reports whether the input is a snapshot of a table, and not plain files.
@@ -32,7 +32,7 @@ func (in *Input) tableFormat(ctx context.Context) (string, error) {
 	case c.Catalog != "", strings.HasSuffix(strings.TrimSuffix(name, ".gz"), ".metadata.json") && !strings.Contains(in.Pattern, "*"):
 		return Iceberg, nil
 	}
-	format, err := storage.TableFormat(ctx, in.Pattern)
+	format, err := listing.TableFormat(ctx, in.Pattern)
 	if err == nil && format == "" && in.config.impliesTable() {
 		err = fmt.Errorf("input %s is not a table: --snapshot and --as-of need a table's directory, an Iceberg metadata file, or --catalog", in.Pattern)
 	}

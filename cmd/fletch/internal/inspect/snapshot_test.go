@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"fletch/storage/object"
-	"fletch/storage/object/objecttest"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/objecttest"
 )
 
 // inLake changes to a directory with the Delta Lake table orders and the Iceberg table customers.

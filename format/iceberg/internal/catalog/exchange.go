@@ -15,8 +15,8 @@ import (
 	"fletch/fault"
 	"fletch/internal/auth/catalogcreds"
 	"fletch/internal/auth/mask"
-	"fletch/storage/object/retry"
-	"fletch/storage/object/transport"
+	"fletch/internal/files/object/retry"
+	"fletch/internal/files/object/transport"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"fletch/fault"
-	"fletch/storage/object/transport"
+	"fletch/internal/files/object/transport"
 )
 
 // Identifier is the protocol's TableIdentifier.

@@ -5,8 +5,8 @@ import (
 	"io"
 	"strings"
 
-	"fletch/storage/object"
-	"fletch/storage/object/objecttest"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/objecttest"
 )
 
 // Bucket is a bucket of an object store. It implements Volume.

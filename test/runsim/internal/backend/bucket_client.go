@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/storage/object"
-	"fletch/storage/object/objecttest"
-	"fletch/storage/object/retry"
+	"fletch/internal/files/object"
+	"fletch/internal/files/object/objecttest"
+	"fletch/internal/files/object/retry"
 	"fletch/test/runsim/internal/sched"
 )
 

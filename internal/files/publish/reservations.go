@@ -1,0 +1,68 @@
+package publish
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"fletch/internal/files/leases"
+	"fletch/internal/files/localfs"
+	"fletch/internal/files/pathname"
+	"fletch/internal/files/tempdir"
+	"fletch/internal/plan"
+	"fletch/internal/sys/vfs"
+)
+
+// reservedOutput is a StoreOutput that can tell who has reserved it.
+type reservedOutput interface {
+	Reservations(ctx context.Context) (ids []string, _ error)
+}
+
+// Reservations returns the output IDs of the reservations and staging directories that never expire, because they are
+// pinned or have no lease. Revoke removes them. Their jobs may still be running.
+func Reservations(ctx context.Context, loc plan.Location) (ids []string, err error) {
+	if strings.HasPrefix(loc.Path, pathname.MemScheme) || loc.Path == plan.Stdio {
+		return nil, nil
+	}
+	loc.ByManifest = false // as in Revoke
+	if o, err := storeOutput("list", loc); o != nil || err != nil {
+		if reserved, ok := o.(reservedOutput); ok && err == nil {
+			return reserved.Reservations(ctx)
+		}
+		return nil, err
+	}
+	path, err := localfs.Path(loc.Path)
+	if err != nil {
+		return nil, err
+	}
+	if ids, err = lastingStagings(path); err != nil {
+		return nil, fmt.Errorf("output %s: look for reservations: %w", path, err)
+	}
+	o, err := reservedByManifest("list", path)
+	if o == nil {
+		return ids, err
+	}
+	more, err := o.Reservations(ctx)
+	return append(ids, more...), err
+}
+
+// lastingStagings is Reservations for a directory.
+func lastingStagings(path string) (ids []string, _ error) {
+	holders, err := vfs.ReadDir(reservationOf(path, "").outer)
+	if err != nil && !localfs.IsMissing(err) {
+		return nil, err
+	}
+	for _, holder := range holders {
+		if !leases.CanExpire(reservationOf(path, holder.Name()).dir) {
+			ids = append(ids, holder.Name())
+		}
+	}
+	all, err := swappingJobs(path)
+	for _, s := range all {
+		// A directory with a lock is swept once its process has ended.
+		if localfs.IsMissing(s.find(tempdir.LockName)) {
+			ids = append(ids, s.job)
+		}
+	}
+	return ids, err
+}
