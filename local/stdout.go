@@ -95,7 +95,7 @@ func (w *wholeLines) Write(p []byte) (int, error) {
 	return len(p), err
 }
 
-// ReadQuarantine is for publish.ReadQuarantine.
+// ReadQuarantine implements publish.Output.
 func (o *stdoutOutput) ReadQuarantine(_ context.Context, w io.Writer, p plan.Part) error {
 	return o.copy(w, []plan.Part{p})
 }

@@ -15,7 +15,6 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/commit/checkpoint"
-	"fletch/internal/files/publish"
 	"fletch/internal/plan"
 )
 
@@ -83,7 +82,7 @@ func (r *run) openQuarantine() error {
 			}
 		}
 		for _, p := range r.orders.Skip {
-			if err := publish.ReadQuarantine(t.Context, r.job.Outputs[p.Sink], &r.skip, p); err != nil {
+			if err := r.job.Outputs[p.Sink].ReadQuarantine(t.Context, &r.skip, p); err != nil {
 				return err
 			}
 		}

@@ -54,7 +54,7 @@ func Cleanup(ctx context.Context, g *plan.Graph, job string, succeeded bool) err
 		r.Runs = nil // the next run writes all outputs again
 		return putIf(ctx, d, recordName, &r, still)
 	}
-	if err := d.removeIf(ctx, recordName, still); errors.Is(err, errOtherRun) {
+	if err := d.folder.PutIf(ctx, recordName, nil, still); errors.Is(err, errOtherRun) {
 		return nil
 	} else if err != nil && !errors.Is(err, provider.ErrGone) {
 		return err

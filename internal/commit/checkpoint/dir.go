@@ -161,30 +161,9 @@ func put[T any](ctx context.Context, d Dir, name string, value *T) error {
 	return d.folder.Put(ctx, name, appendValue(nil, value))
 }
 
-// conditionalFolder is a folder with a conditional write. Those on disks and in object stores are.
-type conditionalFolder interface {
-	// PutIf calls check, perhaps several times, and then Put. It writes nothing if check fails, or if another PutIf has written the file since
-	// check was last called.
-	PutIf(ctx context.Context, name string, content []byte, check func() error) error
-}
-
-// putIf is put with a condition. With another provider's folder, a process that stalls after its check can overwrite a later value.
+// putIf is put with the condition of Folder.PutIf.
 func putIf[T any](ctx context.Context, d Dir, name string, value *T, check func() error) error {
-	if f, ok := d.folder.(conditionalFolder); ok {
-		return f.PutIf(ctx, name, appendValue(nil, value), check)
-	}
-	if err := check(); err != nil {
-		return err
-	}
-	return put(ctx, d, name, value)
-}
-
-// removeIf removes a file with the condition of putIf.
-func (d Dir) removeIf(ctx context.Context, name string, check func() error) error {
-	if f, ok := d.folder.(conditionalFolder); ok {
-		return f.PutIf(ctx, name, nil, check)
-	}
-	return d.folder.Delete(ctx, name)
+	return d.folder.PutIf(ctx, name, appendValue(nil, value), check)
 }
 
 // list returns the wanted names with a prefix, in order.

@@ -39,7 +39,7 @@ func (f pausingFolder) Put(ctx context.Context, name string, content []byte) err
 
 func (f pausingFolder) PutIf(ctx context.Context, name string, content []byte, check func() error) error {
 	f.before("PutIf")
-	return f.Folder.(conditionalFolder).PutIf(ctx, name, content, func() error {
+	return f.Folder.PutIf(ctx, name, content, func() error {
 		defer f.before("Put")
 		return check()
 	})

@@ -5,11 +5,9 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 
 	"fletch/engine/exec"
-	"fletch/fault"
 	"fletch/internal/files/provider"
 )
 
@@ -70,18 +68,12 @@ func (f Folder) Swap(ctx context.Context, key string, old, next []byte) error {
 		}
 		return exec.ErrConflict
 	}
-	conditional, ok := f.Folder.(interface {
-		PutIf(ctx context.Context, name string, content []byte, check func() error) error
-	})
-	if !ok {
-		return fault.WithClass(fault.Permanent, fmt.Errorf("%s has no conditional writes: choose another directory (--checkpoints)", f))
-	}
 	if len(old) == 0 {
 		if _, err := provider.OpenFolder(ctx, f.path, ""); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
-	err := conditional.PutIf(ctx, key, next, func() error {
+	err := f.PutIf(ctx, key, next, func() error {
 		is, err := f.Load(ctx, key)
 		if err == nil && !bytes.Equal(is, old) {
 			return exec.ErrConflict

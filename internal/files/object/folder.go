@@ -73,7 +73,7 @@ func (f folder) Put(ctx context.Context, name string, content []byte) error {
 	return err
 }
 
-// PutIf is Put with a condition, or Delete if the content is nil. It changes nothing if check fails, or if the file has changed since check was last called.
+// PutIf implements provider.Folder.
 func (f folder) PutIf(ctx context.Context, name string, content []byte, check func() error) error {
 	for tries := 0; ; tries++ { // the change may be that of an earlier try whose answer was lost
 		was, err := f.client.Stat(ctx, f.key+name)

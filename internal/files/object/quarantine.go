@@ -107,7 +107,7 @@ func (o *output) joinQuarantine(ctx context.Context, w io.Writer, parts []plan.P
 	return err
 }
 
-// ReadQuarantine is for publish.ReadQuarantine.
+// ReadQuarantine implements publish.Output.
 func (o *output) ReadQuarantine(ctx context.Context, w io.Writer, p plan.Part) error {
 	sum, err := o.copy(ctx, w, o.staged(p.Name), p.Bytes)
 	if err != nil {

@@ -31,6 +31,9 @@ type Folder interface {
 	Get(ctx context.Context, file Info) ([]byte, error)
 	// Put makes or replaces a file atomically. The file is durable when Put returns.
 	Put(ctx context.Context, name string, content []byte) error
+	// PutIf is Put with a condition, or Delete if the content is nil. It calls check, perhaps several times. It changes
+	// nothing if check fails, or if another PutIf has changed the file since check was last called.
+	PutIf(ctx context.Context, name string, content []byte, check func() error) error
 	// Delete removes files. Missing files are not an error.
 	Delete(ctx context.Context, names ...string) error
 	// Create begins a file that is too large for Put. Its name must be new.
@@ -170,8 +173,7 @@ func (f LocalFolder) Put(_ context.Context, name string, content []byte) error {
 	return f.put(unfinishedPrefix+rand.Text(), name, content, func() error { return nil })
 }
 
-// PutIf is Put with a condition, or Delete if the content is nil. It changes nothing if check fails, or if another PutIf has changed the file
-// since check was called.
+// PutIf implements Folder.
 //
 // A rename has no condition, but it needs its source and the directory of its target. So each call makes its unfinished file, removes those of
 // all other calls, and only then checks. Of two calls, either one sees what the other has done, or one has lost its file. Calls that overlap

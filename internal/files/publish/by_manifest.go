@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -24,11 +23,6 @@ import (
 type ManifestOutput interface {
 	StoreOutput
 	leases.Leased
-	leases.Place
-	reservedOutput
-	consumingOutput
-	repairedOutput
-	ReadQuarantine(context.Context, io.Writer, plan.Part) error
 	// Probe returns an error unless the file system can make the protocol's conditional writes.
 	Probe(context.Context) error
 	// Settle ends the conditional writes of dead processes, and restores the files that these have hidden.

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"fletch/fault"
 	"fletch/internal/files/consumed"
 	"fletch/internal/files/glob"
 	"fletch/internal/files/localfs"
@@ -30,11 +29,6 @@ import (
 //  4. A list is verified against the manifest before it is used or extended. A damaged or missing list fails the job unless the user adopts
 //     the present files. If it counted as empty, all files would be read again.
 
-// consumingOutput is a StoreOutput that can keep a list of consumed files.
-type consumingOutput interface {
-	Consumed(ctx context.Context) (consumed.Output, error)
-}
-
 // OpenConsumed returns what an output has consumed.
 func OpenConsumed(ctx context.Context, loc plan.Location) (consumed.Output, error) {
 	if path, ok := PathOf(loc); ok && !loc.ByManifest { // then only that protocol knows which files count
@@ -45,10 +39,8 @@ func OpenConsumed(ctx context.Context, loc plan.Location) (consumed.Output, erro
 	}
 	if o, err := storeOutput("list", loc); err != nil {
 		return consumed.Output{}, err
-	} else if c, ok := o.(consumingOutput); ok {
-		return c.Consumed(ctx)
 	} else if o != nil {
-		return consumed.Output{}, fault.Permanentf("output %s: this store can't keep a list of consumed files: choose another output", loc.Path)
+		return o.Consumed(ctx)
 	}
 	path, err := localfs.Path(loc.Path)
 	if err != nil {

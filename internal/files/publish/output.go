@@ -4,7 +4,9 @@
 package publish
 
 import (
+	"context"
 	"fmt"
+	"io"
 	"regexp"
 	"strings"
 
@@ -31,6 +33,9 @@ type Output interface {
 	// Abort removes what has not been published. After Publish it does nothing. In a store, it may instead finish a
 	// commit that another process could still complete.
 	Abort() error
+	// ReadQuarantine copies a part of the quarantine that an attempt has committed, and verifies its checksum. The
+	// output must not be published yet.
+	ReadQuarantine(ctx context.Context, w io.Writer, p plan.Part) error
 }
 
 // NewOutput begins an output, which must not exist yet. If the path is mem:<name>, the output stays in the memory of

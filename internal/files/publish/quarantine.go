@@ -5,7 +5,6 @@ import (
 	"io"
 	"path/filepath"
 
-	"fletch/fault"
 	"fletch/internal/files/localfs"
 	"fletch/internal/files/manifest"
 	"fletch/internal/plan"
@@ -14,21 +13,6 @@ import (
 
 // QuarantineOf returns the path of an output's quarantine file. For standard output it returns "standard error".
 func QuarantineOf(output string) string { return (&plan.Location{Path: output}).Quarantine() }
-
-// ReadQuarantine copies a part of the quarantine that an attempt has committed, and verifies its checksum. The output must not be published yet,
-// and needs a method like this function, as all of Fletch's have.
-func ReadQuarantine(ctx context.Context, o Output, w io.Writer, p plan.Part) error {
-	if joined, ok := o.(executorOutput); ok {
-		o = joined.StoreOutput
-	}
-	r, ok := o.(interface {
-		ReadQuarantine(context.Context, io.Writer, plan.Part) error
-	})
-	if !ok {
-		return fault.Permanentf("the store of the first output can't read what it has staged: give --max-failed-records a number up to 10000")
-	}
-	return r.ReadQuarantine(ctx, w, p)
-}
 
 func (o *dirOutput) ReadQuarantine(_ context.Context, w io.Writer, p plan.Part) error {
 	path, err := o.staged(p.Name)

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"fletch/fault"
 	"fletch/internal/files/dirmerge"
 	"fletch/internal/files/localfs"
 	"fletch/internal/files/manifest"
@@ -17,19 +16,12 @@ import (
 	"fletch/internal/sys/vfs"
 )
 
-// repairedOutput is a StoreOutput whose commits can remove parts.
-type repairedOutput interface {
-	CheckRemoval(ctx context.Context, r plan.Removal) error
-}
-
-// CheckRemovable returns an error unless an output has the files that a repair removes, and its store can remove them.
+// CheckRemovable returns an error unless an output has the files that a repair removes.
 func CheckRemovable(ctx context.Context, loc plan.Location, r plan.Removal) error {
 	if o, err := storeOutput("list", loc); err != nil {
 		return err
-	} else if repaired, ok := o.(repairedOutput); ok {
-		return repaired.CheckRemoval(ctx, r)
 	} else if o != nil {
-		return fault.Permanentf("the store of %s can't remove rows", loc.Path)
+		return o.CheckRemoval(ctx, r)
 	}
 	if len(r.Files) == 0 {
 		return nil

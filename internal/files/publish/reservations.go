@@ -13,11 +13,6 @@ import (
 	"fletch/internal/sys/vfs"
 )
 
-// reservedOutput is a StoreOutput that can tell who has reserved it.
-type reservedOutput interface {
-	Reservations(ctx context.Context) (ids []string, _ error)
-}
-
 // Reservations returns the output IDs of the reservations and staging directories that never expire, because they are
 // pinned or have no lease. Revoke removes them. Their jobs may still be running.
 func Reservations(ctx context.Context, loc plan.Location) (ids []string, err error) {
@@ -25,11 +20,10 @@ func Reservations(ctx context.Context, loc plan.Location) (ids []string, err err
 		return nil, nil
 	}
 	loc.ByManifest = false // as in Revoke
-	if o, err := storeOutput("list", loc); o != nil || err != nil {
-		if reserved, ok := o.(reservedOutput); ok && err == nil {
-			return reserved.Reservations(ctx)
-		}
+	if o, err := storeOutput("list", loc); err != nil {
 		return nil, err
+	} else if o != nil {
+		return o.Reservations(ctx)
 	}
 	path, err := localfs.Path(loc.Path)
 	if err != nil {

@@ -27,7 +27,10 @@ import (
 )
 
 // pair is a shared output, as seen by its executors and its master.
-type pair struct{ joined, adopted Output }
+type pair struct {
+	Output  // of an executor
+	adopted Output
+}
 
 func openShared(job string, loc plan.Location) (Output, error) {
 	if err := Stage(job, loc); err != nil {
@@ -41,9 +44,6 @@ func openShared(job string, loc plan.Location) (Output, error) {
 	return &pair{joined, adopted}, err
 }
 
-func (p *pair) Create(attempt string, partition int) (*partfile.Writer, error) {
-	return p.joined.Create(attempt, partition)
-}
 func (p *pair) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 	return p.adopted.Publish(parts, quarantine...)
 }

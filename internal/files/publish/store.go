@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"fletch/fault"
+	"fletch/internal/files/consumed"
+	"fletch/internal/files/leases"
 	"fletch/internal/files/partfile"
 	"fletch/internal/files/pathname"
 	"fletch/internal/files/provider"
@@ -22,6 +24,7 @@ type Store interface {
 // of an embedded job.
 type StoreOutput interface {
 	Output
+	leases.Place
 	// Vacant returns an error if the output's path holds something that the job may not change.
 	Vacant() error
 	// Reserve begins the output, which no other job can begin until Publish or Abort has ended. If another job has it, the error is a
@@ -34,6 +37,12 @@ type StoreOutput interface {
 	CreateIn(directory string, number int, attempt string, partition int) (*partfile.Writer, error)
 	// CreateList is like Create, for the list of such files: see DirectoryParts.
 	CreateList(attempt string, partition int) (*partfile.Writer, error)
+	// Consumed is OpenConsumed for this output.
+	Consumed(ctx context.Context) (consumed.Output, error)
+	// CheckRemoval is CheckRemovable for this output.
+	CheckRemoval(ctx context.Context, r plan.Removal) error
+	// Reservations is the function Reservations for this output.
+	Reservations(ctx context.Context) (ids []string, _ error)
 }
 
 // storeOutput returns an output in a store, or one on a file system that is committed by manifest. It returns nil for

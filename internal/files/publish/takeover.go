@@ -21,11 +21,10 @@ func TakeOver(ctx context.Context, loc plan.Location) (free bool, err error) {
 	if path, ok := PathOf(loc); ok {
 		return takeOverDirectory(ctx, path, loc.ByManifest)
 	}
-	if o, err := storeOutput("takeover", loc); o != nil || err != nil {
-		if place, ok := o.(leases.Place); ok && err == nil {
-			return leases.TakeOver(ctx, place)
-		}
+	if o, err := storeOutput("takeover", loc); err != nil {
 		return false, err
+	} else if o != nil {
+		return leases.TakeOver(ctx, o)
 	}
 	_, err = localfs.Path(loc.Path)
 	return err == nil, err

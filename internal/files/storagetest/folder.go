@@ -2,7 +2,6 @@ package storagetest
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"maps"
 	"testing"
@@ -73,13 +72,7 @@ func TestFolder(t *testing.T, root string) {
 }
 
 // testPutIf lets another writer change a file just after the check of a conditional write: first a new file, and then an existing one.
-func testPutIf(t *testing.T, folder provider.Folder) {
-	f, ok := folder.(interface {
-		PutIf(ctx context.Context, name string, content []byte, check func() error) error
-	})
-	if !ok {
-		t.Fatal("the folder has no conditional write")
-	}
+func testPutIf(t *testing.T, f provider.Folder) {
 	for _, faster := range []string{"first", "second"} {
 		checked := false
 		err := f.PutIf(t.Context(), "d", []byte("stale"), func() error {
@@ -90,7 +83,7 @@ func testPutIf(t *testing.T, folder provider.Folder) {
 			must(t, f.PutIf(t.Context(), "d", []byte(faster), func() error { return nil }))
 			return nil
 		})
-		if got, unread := folder.Get(t.Context(), provider.Info{Name: "d", Size: int64(len(faster))}); err == nil || string(got) != faster {
+		if got, unread := f.Get(t.Context(), provider.Info{Name: "d", Size: int64(len(faster))}); err == nil || string(got) != faster {
 			t.Errorf("the stale write returns %v, and the file has %q, %v; want %q", err, got, unread, faster)
 		}
 	}

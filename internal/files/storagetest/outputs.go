@@ -191,7 +191,7 @@ func testQuarantine(t *testing.T, path string) {
 			part, err := w.Commit()
 			must(t, err)
 			var read strings.Builder
-			if must(t, publish.ReadQuarantine(t.Context(), executor, &read, part)); read.String() != lines {
+			if must(t, executor.ReadQuarantine(t.Context(), &read, part)); read.String() != lines {
 				t.Errorf("an attempt reads %d of the %d bytes that another has staged", read.Len(), len(lines))
 			}
 			quarantine, quarantined = append(quarantine, part), quarantined+lines
