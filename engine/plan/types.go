@@ -15,7 +15,7 @@ type (
 	Cut = plan.Cut
 	// Split is what one task reads of an Input: Files, or Count items that begin with the item First.
 	Split = plan.Split
-	// FileRange is Length bytes at an Offset of the file Path, which has Size bytes. provider.OpenRange opens it.
+	// FileRange is Length bytes at an Offset of the file Path, which has Size bytes. storage.OpenRange opens it.
 	FileRange = plan.FileRange
 	// Location is where a sink publishes its parts. Set the directory Path and the files' Suffix. sink.Apply adds
 	// what the options say, such as the columns By.

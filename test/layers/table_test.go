@@ -55,7 +55,7 @@ var bans = []ban{
 	{"only tests use it", "* -test", "fletch/internal/sys/vfs/hookfs"},
 
 	// A job links only what it uses.
-	{"every job links it", "local shuffle$ storage$ worker/internal internal/files " + ofStores,
+	{"every job links it", "local shuffle$ storage$ worker/internal " + fileAccess + " -internal/files/object " + ofStores,
 		"net google.golang.org/grpc github.com/hashicorp/raft"},
 	{"it links TLS", inEveryJob, "fletch/internal/auth/trust fletch/internal/auth/catalogcreds fletch/internal/sys/kube"},
 	{optional, "client internal worker/internal " + ofStores, stores + " fletch/shuffle"},

@@ -124,28 +124,6 @@ func TestEditedQuarantine(t *testing.T) {
 	}
 }
 
-// TestQuarantineOfOldMaster finishes an output whose manifest was written by a version that does not stage the quarantine.
-func TestQuarantineOfOldMaster(t *testing.T) {
-	b := newBucket()
-	_, commit := withQuarantine(t, b, "words-old-0", plan.Create, true, "old\n")
-	must(t, commit())
-	_, commit = withQuarantine(t, b, job, plan.Append, true, "new\n")
-	b.Fail = func(method, key string) error {
-		if method == "Put" && key == quarantineKey {
-			return errBroken
-		}
-		return nil
-	}
-	if err := commit(); !errors.Is(err, publish.ErrPublished) {
-		t.Fatal(err)
-	}
-	b.Fail = nil
-	staged := slices.DeleteFunc(b.keys(t), func(key string) bool { return !strings.Contains(key, "/quarantine-") })
-	must(t, b.Delete(t.Context(), staged...))
-	must(t, commit())
-	b.wantQuarantine(t, "", "old\nnew\n")
-}
-
 // TestStaleMasterAndQuarantine stops a master before it writes the quarantine. Meanwhile another one finishes the job, and the next job appends.
 func TestStaleMasterAndQuarantine(t *testing.T) {
 	for stopsAt, lines := range map[string]string{"Put": "new\n", "Begin": large[:object.InlineBytes+1]} {

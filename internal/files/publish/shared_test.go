@@ -19,7 +19,6 @@ import (
 	"fletch/internal/diag/faulttest"
 	"fletch/internal/files/leases"
 	"fletch/internal/files/localfs"
-	"fletch/internal/files/partfile"
 	"fletch/internal/plan"
 	"fletch/internal/sys/vfs"
 	"fletch/internal/sys/vfs/hookfs"
