@@ -66,7 +66,7 @@ func TestUnpackWritesOnlySources(t *testing.T) {
 		"engine/map.go":              true,
 		"format/csvio/marks_amd64.s": true,
 		"engine/example_test.go":     false,
-		"plugins/open/testdata":      false,
+		"cmd/internal/open/testdata": false,
 		"api/fletch/v1/graph.proto":  false,
 	} {
 		if _, err := fs.Stat(Sources, name); err != nil {

@@ -14,5 +14,5 @@ import (
 	_ "fletch/format/jsonio"
 	_ "fletch/format/parquetio"
 	_ "fletch/format/textio"
-	_ "fletch/plugins/static"
+	_ "fletch/worker/executor/static"
 )

@@ -4,8 +4,8 @@
 // which sources, without running any code of the plugin. For this purpose, fletch build appends a Manifest to the file:
 // docs/format/plugin.md. A Store keeps plugins by their SHA-256.
 //
-// A job that can't be a plugin is linked into its program (see plugins/static). Its manifest then stands in for the plugin.
+// A job that can't be a plugin is linked into its program (see worker/executor/static). Its manifest then stands in for the plugin.
 //
-// The package never opens a plugin (see plugins/open) and never builds one (see plugins/build), because masters and
+// The package never opens a plugin (see cmd/internal/open) and never builds one (see plugins/build), because masters and
 // workers link it. This package is not an API.
 package plugins

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"os"
 
-	"fletch/plugins/host"
+	"fletch/cmd/internal/host"
 	_ "fletch/storage/az"
 	_ "fletch/storage/gs"
 	_ "fletch/storage/https"

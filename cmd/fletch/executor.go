@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/urfave/cli/v2"
 
-	"fletch/plugins/host"
+	"fletch/cmd/internal/host"
 	"fletch/worker/confine"
 )
 

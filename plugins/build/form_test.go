@@ -59,9 +59,10 @@ func TestTarget(t *testing.T) {
 
 // withStatic gives the stand-in for Fletch of smallJob a package static, whose program prints what it was built from.
 const withStatic = `
-mkdir -p engine/plugins/static
-echo 'package static; func Main(job, main func()) { job(); if main != nil { main() } }' > engine/plugins/static/static.go
-printf '//go:build modules\npackage fault\nimport _ "fletch/plugins/static"' > engine/fault/modules.go
+mkdir -p engine/worker/executor/static engine/local
+echo 'package local; func Main() {}' > engine/local/main.go
+echo 'package static; func Main(job, main, _ func()) { job(); if main != nil { main() } }' > engine/worker/executor/static/static.go
+printf '//go:build modules\npackage fault\nimport _ "fletch/local"\nimport _ "fletch/worker/executor/static"' > engine/fault/modules.go
 echo 'package main; import "example.com/lib"; var v string; func Job() { print(lib.N, v) }' > main.go
 echo 'package main; func main() { print(" main") }' > start.go
 `

@@ -16,8 +16,10 @@ import (
 	"fletch/plugins/source"
 )
 
-// staticPackage makes a job's program an executor.
-const staticPackage = "fletch/plugins/static"
+const (
+	staticPackage = "fletch/worker/executor/static" // makes a job's program an executor
+	localPackage  = "fletch/local"                  // runs the job without a cluster
+)
 
 // noStaticError says that a job can't be a static program, although it may be a plugin.
 type noStaticError struct{ why string }
@@ -91,7 +93,8 @@ func (b *builder) warnWithoutCgo(ctx context.Context, built listing) {
 func (b *builder) listStatic(ctx context.Context) (packages listing, err error) {
 	b.job, err = source.Find(ctx, b.tool, b.config.Package)
 	if err == nil {
-		if packages, err = listPackages(ctx, b.tool, b.job.WorkDir, []string{b.job.Pattern, staticPackage}); err != nil {
+		patterns := []string{b.job.Pattern, staticPackage, localPackage}
+		if packages, err = listPackages(ctx, b.tool, b.job.WorkDir, patterns); err != nil {
 			err = b.job.Failed(err)
 		}
 	}
@@ -109,7 +112,7 @@ func (b *builder) listStatic(ctx context.Context) (packages listing, err error) 
 // blameStatic returns a noStaticError if the job's module lacks staticPackage, and otherwise the job's own error.
 func (b *builder) blameStatic(ctx context.Context, jobErr error) error {
 	dir, _ := b.location()
-	_, err := listPackages(ctx, b.tool, dir, []string{staticPackage})
+	_, err := listPackages(ctx, b.tool, dir, []string{staticPackage, localPackage})
 	if err == nil || !b.user.inModule() || ctx.Err() != nil {
 		return jobErr
 	}

@@ -21,12 +21,13 @@ const addedFile = "fletch_static_program.go"
 // renamedMain is the name of the job's own function main in a static program.
 const renamedMain = "fletchJobMain"
 
-// mainFile calls staticPackage with the function Job, and the job's main function or nil.
+// mainFile calls staticPackage with the function Job, the job's main function or nil, and local.Main.
 const mainFile = `package main
 
+import fletchLocal "` + localPackage + `"
 import fletchStatic "` + staticPackage + `"
 
-func main() { fletchStatic.Main(Job, %s) }
+func main() { fletchStatic.Main(Job, %s, fletchLocal.Main) }
 `
 
 // importFile delays the initialisation of a package until the job's arguments and time zone are known: see staticPackage.

@@ -28,10 +28,10 @@ var layers = []layer{
 	{"plugins", ". plugins", "system"},
 	{"submit", "internal/submit client", "system plan storage /engine$ report api plugins"},
 	{"local", "local", "system data runtime plan storage shuffle exec engine report commit attempt state control /internal/submit/rerun"},
-	{"worker", "worker", "system runtime plan storage shuffle exec engine report commit attempt api serve plugins /internal/submit/jobfiles"},
+	{"worker", "worker", "system runtime plan storage shuffle exec engine report commit attempt api serve plugins /internal/submit/jobfiles /internal/submit/describe"},
 	{"master", "master dashboard", "system plan report state control api serve plugins"},
 	{"libraries", "engine/graph engine/minhash connector/postgres connector/connectortest", "/engine$ /internal/data/batch$ /connector$ /local$"},
-	{"programs", "cmd plugins/open plugins/host plugins/static plugins/internal examples bench test packaging tools", "*"},
+	{"programs", "cmd examples bench test packaging tools", "*"},
 }
 
 // bans narrows the layers. A path includes those below it unless it ends in $, and a later -path is an exception.
@@ -48,7 +48,7 @@ var bans = []ban{
 
 	// Separation of duties.
 	{"masters never see a record", "master internal/control", "github.com/apache/arrow"},
-	{"plugins/open opens plugins", "* -plugins/open", "plugin"},
+	{"cmd/internal/open opens plugins", "* -cmd/internal/open", "plugin"},
 	{"only the command line compiles jobs", "* -plugins -cmd -bench -test", "fletch/plugins/build fletch/plugins/source"},
 	{"pass a Config and return errors", "* -cmd -bench/cmd", "log$ github.com/urfave/cli"},
 	{"only tests use it", "* -test", "fletch/engine/internal/operator/optest fletch/internal/sys/vfs/memfs fletch/internal/plan/plantest"},

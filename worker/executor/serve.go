@@ -14,16 +14,11 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/api"
-	"fletch/engine"
 	"fletch/engine/coro"
 	"fletch/fault"
 	"fletch/internal/coord/ratelimit"
 	"fletch/internal/diag/outage"
 )
-
-// Opener opens a plugin and returns its function Job, which is called with these arguments. The plugin's code also
-// finds them in os.Args.
-type Opener = func(path string, args []string) (func(args []string) (*engine.Job, error), error)
 
 // Config configures an executor.
 type Config struct {

@@ -30,7 +30,7 @@ func Caller() string {
 	for more := true; more; {
 		var f runtime.Frame
 		f, more = frames.Next()
-		if hasPrefix(f.Function, "runtime.", "testing.", "fletch/plugins/host.") { // they call the job's function, and differ between processes
+		if callsJob(&f) {
 			break
 		}
 		if inFletch(&f) {
@@ -67,6 +67,14 @@ func CurrentOrigin() (o Origin) {
 func inFletch(f *runtime.Frame) bool {
 	return hasPrefix(f.Function, "fletch/engine.", "fletch/format/", "fletch/local.") ||
 		hasPrefix(f.Function, "fletch/engine/", "fletch/connector.", "fletch/connector/") && !strings.HasSuffix(f.File, "_test.go")
+}
+
+// callsJob reports whether a frame belongs to a package that calls the job's function. These differ between processes.
+func callsJob(f *runtime.Frame) bool {
+	if hasPrefix(f.Function, "fletch/worker/executor.", "fletch/internal/submit/describe.", "fletch/cmd/internal/host.") {
+		return !strings.HasSuffix(f.File, "_test.go")
+	}
+	return hasPrefix(f.Function, "runtime.", "testing.")
 }
 
 func hasPrefix(s string, prefixes ...string) bool {

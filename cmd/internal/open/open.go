@@ -1,5 +1,5 @@
 // Package open opens a job's plugin. It is separate from package plugins because it imports Go's package plugin, which
-// makes a program large and requires cgo. This package is not an API.
+// makes a program large and requires cgo.
 package open
 
 import (

@@ -4,7 +4,7 @@ import (
 	"debug/buildinfo"
 	"path"
 
-	"fletch/plugins/internal/command"
+	"fletch/worker/executor"
 )
 
 // becomeProgram gives a plugin's code the job's name and arguments. Otherwise it would see those of this process.
@@ -13,5 +13,5 @@ func becomeProgram(plugin string, args []string) {
 	if info, err := buildinfo.ReadFile(plugin); err == nil { // if the file is wrong, opening it gives a better error
 		name = path.Base(info.Path)
 	}
-	command.SetArgs(name, args)
+	executor.SetArgs(name, args)
 }

@@ -102,7 +102,7 @@ func TestInterfaces(t *testing.T) {
 	}
 	fletch := build(t, "fletch/cmd/fletch", "-overlay", overlay, "-ldflags=-checklinkname=0")
 	plugin := filepath.Join(temp, "wordcount.so")
-	if out, err := run(t, fletch, "build", "../../examples/wordcount", "-o", plugin); err != nil {
+	if out, err := run(t, fletch, "build", "../../../examples/wordcount", "-o", plugin); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	out, err := run(t, fletch, "executor", "run", plugin, "--")

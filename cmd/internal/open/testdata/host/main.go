@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"os"
 
+	"fletch/cmd/internal/open"
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/plugins/open"
 )
 
 func main() {
