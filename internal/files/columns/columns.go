@@ -1,5 +1,5 @@
 // Package columns describes how the columns that a job appends differ from those of its output. The manifest and the
-// formats find the differences. This package is not an API.
+// formats find the differences.
 package columns
 
 import (

@@ -1,6 +1,6 @@
 // Package content finds out from a file's first bytes what the file holds: compressed data, text in some encoding, or a
 // format that is not text. Names are not reliable, because people rename files and browsers decompress them. The
-// package does no I/O. This package is not an API.
+// package does no I/O.
 package content
 
 import (

@@ -144,7 +144,7 @@ func IsWritten(name string) bool {
 func IsReplaceable(name string) bool { return IsWritten(name) || name == ".DS_Store" }
 
 // ConsumedName is the name of an output's list of consumed files. In a store, a dash and the job follow. It begins
-// with a dot, so that no release of Fletch takes it for data.
+// with a dot, so that no reader takes it for data.
 const ConsumedName = ".consumed"
 
 // Consumed describes the list of the input files that an output has consumed. Its rows are these files.

@@ -1,5 +1,5 @@
 // Package object makes a publish.Store of an object store: it lists, reads ahead, and publishes outputs without a rename. Stores differ
-// only in their Client. It knows keys and bytes, not protocols. This package is not an API.
+// only in their Client. It knows keys and bytes, not protocols.
 package object
 
 import (

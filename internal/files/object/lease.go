@@ -46,7 +46,7 @@ func (o *output) Renew(ctx context.Context) error {
 	return o.wrap(err)
 }
 
-// Keep implements leases.Leased. The reservation no longer names a process, so that no release takes it over when that has ended.
+// Keep implements leases.Leased. The reservation no longer names a process, so that no other job takes it over when that has ended.
 func (o *output) Keep(pin bool) error {
 	o.sole.Store(false)
 	o.unpublished.Store(false)

@@ -8,11 +8,6 @@ import (
 // Traffic is what a process has exchanged with a store. Stores charge for requests, and for bytes that leave them.
 type Traffic struct{ Requests, Read, Written int64 }
 
-// Plus returns the sum.
-func (t Traffic) Plus(o Traffic) Traffic {
-	return Traffic{t.Requests + o.Requests, t.Read + o.Read, t.Written + o.Written}
-}
-
 func (t Traffic) minus(o Traffic) Traffic {
 	return Traffic{t.Requests - o.Requests, t.Read - o.Read, t.Written - o.Written}
 }

@@ -1,4 +1,4 @@
-// Package storagetest provides files in memory for tests. This package is not an API.
+// Package storagetest provides files in memory for tests.
 package storagetest
 
 import (

@@ -1,4 +1,4 @@
-// Package objecttest tests clients of object stores, and has a store in memory for the tests of what is built on them. This package is not an API.
+// Package objecttest tests clients of object stores, and has a store in memory for the tests of what is built on them.
 package objecttest
 
 import (

@@ -1,5 +1,5 @@
 // Package retry retries transient failures of requests to a store: throttling, overload and lost connections.
-// Package transport says which failures of HTTP are transient. This package is not an API.
+// Package transport says which failures of HTTP are transient.
 package retry
 
 import (

@@ -1,6 +1,5 @@
 // Package transport is the HTTP transport of all object store clients. It pools connections for many parallel range reads, repeats slow
 // ones, sends fewer requests at once to a host that throttles, and counts each store's traffic. It knows HTTP, not what a store means by it.
-// This package is not an API.
 package transport
 
 import (
