@@ -50,7 +50,7 @@ func repairDirectory(t *testing.T, out string, options ...sink.Option) {
 		if result, err := local.Run(t.Context(), job(), config); err != nil || len(result.Warnings) > 0 {
 			t.Fatalf("run %s: %v, with the warnings %q", config.RunID, err, result.Warnings)
 		}
-		got, lines := textBelow(t, out), textBelow(t, publish.QuarantineOf(out))
+		got, lines := textBelow(t, out), textBelow(t, out+"/_quarantine.jsonl")
 		for _, n := range []string{"1", "2", "3"} {
 			if strings.Count(got, n) != strings.Count(rows, n) || strings.Count(lines, "\n") != quarantined {
 				t.Fatalf("after run %s, the output has %q and the quarantine %q", config.RunID, got, lines)

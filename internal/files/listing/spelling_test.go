@@ -3,13 +3,30 @@
 package listing
 
 import (
+	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"fletch/fault"
 	"fletch/internal/diag/faulttest"
 	"fletch/internal/sys/vfs"
+	"fletch/internal/sys/vfs/hookfs"
 	"fletch/internal/sys/vfs/memfs"
 )
+
+// likeAPFS ignores case, and whether an accent is a character of its own.
+func likeAPFS(name string) string { return strings.ReplaceAll(strings.ToLower(name), "e\u0301", "é") }
+
+// onMemfs runs a test on a file system that compares names after fold, or exactly if that is nil.
+func onMemfs(t *testing.T, fold func(string) string, test func(t *testing.T, disk *memfs.Disk)) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := memfs.New(time.Now)
+		disk.Fold = fold
+		hookfs.Use(t, disk.Process(nil))
+		test(t, disk)
+	})
+}
 
 // A file has one identity, however an input spells it. Otherwise a job would read it twice.
 func TestInputInAnotherSpelling(t *testing.T) {

@@ -11,9 +11,6 @@ import (
 	"fletch/internal/sys/vfs"
 )
 
-// QuarantineOf returns the path of an output's quarantine file. For standard output it returns "standard error".
-func QuarantineOf(output string) string { return (&plan.Location{Path: output}).Quarantine() }
-
 func (o *dirOutput) ReadQuarantine(_ context.Context, w io.Writer, p plan.Part) error {
 	path, err := o.staged(p.Name)
 	if err != nil {

@@ -45,7 +45,7 @@ func TestQuarantineAfterDeath(t *testing.T) {
 		must(t, err)
 		var got manifest.Manifest
 		must(t, json.Unmarshal(text, &got))
-		content, err := os.ReadFile(QuarantineOf(path))
+		content, err := os.ReadFile(filepath.Join(path, manifest.QuarantineName))
 		must(t, err)
 		sum := fmt.Sprintf("%08x", crc32.Checksum(content, localfs.Castagnoli))
 		if want := strings.Join(texts, ""); string(content) != want || got.Quarantine == nil || *got.Quarantine != (manifest.Part{Name: manifest.QuarantineName, Rows: 2, Bytes: int64(len(want)), CRC32C: sum}) {

@@ -59,7 +59,7 @@ func testConsumes(t *testing.T, path string) {
 	want(t, path, "one\n", "plain\n", "two\n")
 
 	publishTexts(t, "words-6-0", at(path, plan.Replace), "other\n")
-	if splits, _, err := listing.Find(t.Context(), []string{strings.TrimSuffix(publish.QuarantineOf(path), "_quarantine.jsonl") + ".consumed*"}); err == nil {
+	if splits, _, err := listing.Find(t.Context(), []string{strings.TrimSuffix(quarantineOf(path), "_quarantine.jsonl") + ".consumed*"}); err == nil {
 		t.Errorf("after the output was replaced, there is %v", splits)
 	}
 }

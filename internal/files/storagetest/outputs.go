@@ -201,7 +201,7 @@ func testQuarantine(t *testing.T, path string) {
 			master := adopt(t, job, loc)
 			must(t, master.Publish(parts, quarantine...))
 			want(t, path, texts...)
-			want(t, publish.QuarantineOf(path), quarantined)
+			want(t, quarantineOf(path), quarantined)
 		}
 	}
 }
@@ -257,3 +257,5 @@ func testAborted(t *testing.T, path string) {
 		want(t, path, "old\n")
 	}
 }
+
+func quarantineOf(output string) string { return (&plan.Location{Path: output}).Quarantine() }

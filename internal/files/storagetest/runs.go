@@ -93,12 +93,12 @@ func WantRows(t *testing.T, output, quarantine string, parts ...string) {
 		t.Errorf("the output has %q, want %q; its manifest has %v", found, parts, m.Parts)
 	}
 	if quarantine == "" {
-		if wantNothing(t, publish.QuarantineOf(output)); m.Quarantine != nil {
+		if wantNothing(t, quarantineOf(output)); m.Quarantine != nil {
 			t.Errorf("the manifest has the quarantine %+v", m.Quarantine)
 		}
 		return
 	}
-	want(t, publish.QuarantineOf(output), quarantine)
+	want(t, quarantineOf(output), quarantine)
 	var lines manifest.Tally
 	_, err := io.WriteString(&lines, quarantine)
 	must(t, err)
