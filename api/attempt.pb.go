@@ -95,7 +95,7 @@ type AttemptProgress struct {
 	Rows          int64                  `protobuf:"varint,2,opt,name=rows,proto3" json:"rows,omitempty"`
 	Bytes         int64                  `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	Calls         *CallCounts            `protobuf:"bytes,4,opt,name=calls,proto3" json:"calls,omitempty"`
-	FileBytes     int64                  `protobuf:"varint,5,opt,name=file_bytes,json=fileBytes,proto3" json:"file_bytes,omitempty"` // as in exec.Progress; since 1.9
+	FileBytes     int64                  `protobuf:"varint,5,opt,name=file_bytes,json=fileBytes,proto3" json:"file_bytes,omitempty"` // as in exec.Progress
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -58,18 +58,12 @@ func (*PingRequest) Descriptor() ([]byte, []int) {
 }
 
 type PingReply struct {
-	state      protoimpl.MessageState `protogen:"open.v1"`
-	Id         string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Cluster    string                 `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"`
-	Pid        int64                  `protobuf:"varint,3,opt,name=pid,proto3" json:"pid,omitempty"`
-	Term       uint64                 `protobuf:"varint,4,opt,name=term,proto3" json:"term,omitempty"`              // the latest that this master knows
-	Version    uint32                 `protobuf:"varint,10,opt,name=version,proto3" json:"version,omitempty"`       // the latest version of the cluster that it supports; zero before release 1.8
-	Generation uint64                 `protobuf:"varint,11,opt,name=generation,proto3" json:"generation,omitempty"` // zero unless the cluster was restored
-	// For leaders of release 1.7, which ask for each feature:
-	Protocol      uint32 `protobuf:"varint,5,opt,name=protocol,proto3" json:"protocol,omitempty"`
-	Lookups       bool   `protobuf:"varint,6,opt,name=lookups,proto3" json:"lookups,omitempty"`
-	Outputs       bool   `protobuf:"varint,7,opt,name=outputs,proto3" json:"outputs,omitempty"`
-	Tokens        bool   `protobuf:"varint,8,opt,name=tokens,proto3" json:"tokens,omitempty"`
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Cluster       string                 `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	Pid           int64                  `protobuf:"varint,3,opt,name=pid,proto3" json:"pid,omitempty"`
+	Term          uint64                 `protobuf:"varint,4,opt,name=term,proto3" json:"term,omitempty"`              // the latest that this master knows
+	Generation    uint64                 `protobuf:"varint,11,opt,name=generation,proto3" json:"generation,omitempty"` // zero unless the cluster was restored
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -132,13 +126,6 @@ func (x *PingReply) GetTerm() uint64 {
 	return 0
 }
 
-func (x *PingReply) GetVersion() uint32 {
-	if x != nil {
-		return x.Version
-	}
-	return 0
-}
-
 func (x *PingReply) GetGeneration() uint64 {
 	if x != nil {
 		return x.Generation
@@ -146,38 +133,10 @@ func (x *PingReply) GetGeneration() uint64 {
 	return 0
 }
 
-func (x *PingReply) GetProtocol() uint32 {
-	if x != nil {
-		return x.Protocol
-	}
-	return 0
-}
-
-func (x *PingReply) GetLookups() bool {
-	if x != nil {
-		return x.Lookups
-	}
-	return false
-}
-
-func (x *PingReply) GetOutputs() bool {
-	if x != nil {
-		return x.Outputs
-	}
-	return false
-}
-
-func (x *PingReply) GetTokens() bool {
-	if x != nil {
-		return x.Tokens
-	}
-	return false
-}
-
 type StatusRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Masters       bool                   `protobuf:"varint,1,opt,name=masters,proto3" json:"masters,omitempty"`     // only the masters, without asking whether they can be reached: enough to find the leader
-	Platforms     bool                   `protobuf:"varint,2,opt,name=platforms,proto3" json:"platforms,omitempty"` // with masters: also StatusReply.platforms; since 1.10
+	Platforms     bool                   `protobuf:"varint,2,opt,name=platforms,proto3" json:"platforms,omitempty"` // with masters: also StatusReply.platforms
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -227,18 +186,16 @@ func (x *StatusRequest) GetPlatforms() bool {
 }
 
 type StatusReply struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	Cluster string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"` // its id
-	Version string                 `protobuf:"bytes,2,opt,name=version,proto3" json:"version,omitempty"` // of this master
-	Leader  string                 `protobuf:"bytes,3,opt,name=leader,proto3" json:"leader,omitempty"`   // address; empty if none is known
-	Masters []*Master              `protobuf:"bytes,4,rep,name=masters,proto3" json:"masters,omitempty"`
-	Workers []*Worker              `protobuf:"bytes,5,rep,name=workers,proto3" json:"workers,omitempty"` // as the leader knows them; empty from a follower
-	Jobs    []*Job                 `protobuf:"bytes,6,rep,name=jobs,proto3" json:"jobs,omitempty"`       // without stages; the latest ones; empty from a follower
-	// Since 1.8:
-	Leads         bool     `protobuf:"varint,7,opt,name=leads,proto3" json:"leads,omitempty"`         // this is the leader's answer
-	Forwards      bool     `protobuf:"varint,8,opt,name=forwards,proto3" json:"forwards,omitempty"`   // this master forwards calls to the leader if the caller allows it
-	Users         []*User  `protobuf:"bytes,9,rep,name=users,proto3" json:"users,omitempty"`          // by name: those with a quota, an unfinished job or uploads; empty from a follower; since 1.9
-	Platforms     []string `protobuf:"bytes,10,rep,name=platforms,proto3" json:"platforms,omitempty"` // of the connected workers, such as linux/arm64; sorted and distinct; only on request
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cluster       string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"` // its id
+	Version       string                 `protobuf:"bytes,2,opt,name=version,proto3" json:"version,omitempty"` // of this master
+	Leader        string                 `protobuf:"bytes,3,opt,name=leader,proto3" json:"leader,omitempty"`   // address; empty if none is known
+	Masters       []*Master              `protobuf:"bytes,4,rep,name=masters,proto3" json:"masters,omitempty"`
+	Workers       []*Worker              `protobuf:"bytes,5,rep,name=workers,proto3" json:"workers,omitempty"`      // as the leader knows them; empty from a follower
+	Jobs          []*Job                 `protobuf:"bytes,6,rep,name=jobs,proto3" json:"jobs,omitempty"`            // without stages; the latest ones; empty from a follower
+	Leads         bool                   `protobuf:"varint,7,opt,name=leads,proto3" json:"leads,omitempty"`         // this is the leader's answer
+	Users         []*User                `protobuf:"bytes,9,rep,name=users,proto3" json:"users,omitempty"`          // by name: those with a quota, an unfinished job or uploads; empty from a follower
+	Platforms     []string               `protobuf:"bytes,10,rep,name=platforms,proto3" json:"platforms,omitempty"` // of the connected workers, such as linux/arm64; sorted and distinct; only on request
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -318,13 +275,6 @@ func (x *StatusReply) GetJobs() []*Job {
 func (x *StatusReply) GetLeads() bool {
 	if x != nil {
 		return x.Leads
-	}
-	return false
-}
-
-func (x *StatusReply) GetForwards() bool {
-	if x != nil {
-		return x.Forwards
 	}
 	return false
 }
@@ -681,7 +631,7 @@ type Worker struct {
 	HeardSeconds  float64                `protobuf:"fixed64,8,opt,name=heard_seconds,json=heardSeconds,proto3" json:"heard_seconds,omitempty"`    // since its last message
 	MemoryBytes   int64                  `protobuf:"varint,9,opt,name=memory_bytes,json=memoryBytes,proto3" json:"memory_bytes,omitempty"`        // its budget
 	State         string                 `protobuf:"bytes,10,opt,name=state,proto3" json:"state,omitempty"`                                       // ready, gone, aside or leaving
-	Build         string                 `protobuf:"bytes,11,opt,name=build,proto3" json:"build,omitempty"`                                       // workers of one build open the same plugins
+	Build         string                 `protobuf:"bytes,11,opt,name=build,proto3" json:"build,omitempty"`                                       // as in Hello
 	Reason        string                 `protobuf:"bytes,12,opt,name=reason,proto3" json:"reason,omitempty"`                                     // why it gets no work
 	Confined      bool                   `protobuf:"varint,13,opt,name=confined,proto3" json:"confined,omitempty"`                                // the code of jobs can't reach what belongs to the worker or to other jobs
 	Unconfined    string                 `protobuf:"bytes,14,opt,name=unconfined,proto3" json:"unconfined,omitempty"`                             // why it can
@@ -690,10 +640,10 @@ type Worker struct {
 	DiskBytes     int64                  `protobuf:"varint,17,opt,name=disk_bytes,json=diskBytes,proto3" json:"disk_bytes,omitempty"`             // of the file system for intermediate data
 	DiskFreeBytes int64                  `protobuf:"varint,18,opt,name=disk_free_bytes,json=diskFreeBytes,proto3" json:"disk_free_bytes,omitempty"`
 	Landlock      uint32                 `protobuf:"varint,19,opt,name=landlock,proto3" json:"landlock,omitempty"` // the version of Landlock if jobs are confined with it; zero for namespaces
-	// Since 1.9, as in Hello:
+	// As in Hello:
 	Labels            []string `protobuf:"bytes,20,rep,name=labels,proto3" json:"labels,omitempty"`
 	Dedicated         bool     `protobuf:"varint,21,opt,name=dedicated,proto3" json:"dedicated,omitempty"`
-	UnconfinedSecrets bool     `protobuf:"varint,22,opt,name=unconfined_secrets,json=unconfinedSecrets,proto3" json:"unconfined_secrets,omitempty"` // since 1.10, as in Hello
+	UnconfinedSecrets bool     `protobuf:"varint,22,opt,name=unconfined_secrets,json=unconfinedSecrets,proto3" json:"unconfined_secrets,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -1233,8 +1183,7 @@ type SubmitRequest struct {
 	Graph         *Graph                 `protobuf:"bytes,4,opt,name=graph,proto3" json:"graph,omitempty"`
 	Settings      *Settings              `protobuf:"bytes,5,opt,name=settings,proto3" json:"settings,omitempty"`
 	User          string                 `protobuf:"bytes,6,opt,name=user,proto3" json:"user,omitempty"`               // as the client says
-	Program       string                 `protobuf:"bytes,7,opt,name=program,proto3" json:"program,omitempty"`         // SHA-256 of the program that opens the plugin; empty if the client names none: then it is the workers' own
-	Protocol      uint32                 `protobuf:"varint,8,opt,name=protocol,proto3" json:"protocol,omitempty"`      // api.Protocol of the program
+	Program       string                 `protobuf:"bytes,7,opt,name=program,proto3" json:"program,omitempty"`         // SHA-256 of the program that opens the plugin
 	Environment   *Environment           `protobuf:"bytes,9,opt,name=environment,proto3" json:"environment,omitempty"` // unset if the job has none
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1319,13 +1268,6 @@ func (x *SubmitRequest) GetProgram() string {
 	return ""
 }
 
-func (x *SubmitRequest) GetProtocol() uint32 {
-	if x != nil {
-		return x.Protocol
-	}
-	return 0
-}
-
 func (x *SubmitRequest) GetEnvironment() *Environment {
 	if x != nil {
 		return x.Environment
@@ -1342,9 +1284,9 @@ type Settings struct {
 	DeadlineMillis   int64                  `protobuf:"varint,4,opt,name=deadline_millis,json=deadlineMillis,proto3" json:"deadline_millis,omitempty"`         // after the submission: the job fails if it has not ended by then
 	SingleAttempts   bool                   `protobuf:"varint,5,opt,name=single_attempts,json=singleAttempts,proto3" json:"single_attempts,omitempty"`         // no second attempt at a slow task
 	MaxFailedRecords int32                  `protobuf:"varint,6,opt,name=max_failed_records,json=maxFailedRecords,proto3" json:"max_failed_records,omitempty"` // how many records may be quarantined
-	Profile          bool                   `protobuf:"varint,7,opt,name=profile,proto3" json:"profile,omitempty"`                                             // executors record CPU profiles; since 1.8
-	Priority         int32                  `protobuf:"zigzag32,8,opt,name=priority,proto3" json:"priority,omitempty"`                                         // since 1.8
-	MaxFailedShare   float64                `protobuf:"fixed64,20,opt,name=max_failed_share,json=maxFailedShare,proto3" json:"max_failed_share,omitempty"`     // since 1.9; max_failed_records then has its greatest value, which earlier masters refuse
+	Profile          bool                   `protobuf:"varint,7,opt,name=profile,proto3" json:"profile,omitempty"`                                             // executors record CPU profiles
+	Priority         int32                  `protobuf:"zigzag32,8,opt,name=priority,proto3" json:"priority,omitempty"`
+	MaxFailedShare   float64                `protobuf:"fixed64,20,opt,name=max_failed_share,json=maxFailedShare,proto3" json:"max_failed_share,omitempty"` // of each input; max_failed_records then has its greatest value
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1675,25 +1617,21 @@ type Job struct {
 	InputFiles         int64                  `protobuf:"varint,20,opt,name=input_files,json=inputFiles,proto3" json:"input_files,omitempty"`
 	LeftOut            int64                  `protobuf:"varint,21,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"` // names that were not part of the input
 	LeftOutExample     string                 `protobuf:"bytes,22,opt,name=left_out_example,json=leftOutExample,proto3" json:"left_out_example,omitempty"`
-	// Since 1.8, as in report.Job:
-	Loops       []*JobLoop   `protobuf:"bytes,23,rep,name=loops,proto3" json:"loops,omitempty"`
-	Notes       []string     `protobuf:"bytes,24,rep,name=notes,proto3" json:"notes,omitempty"`
-	Checkpoints string       `protobuf:"bytes,25,opt,name=checkpoints,proto3" json:"checkpoints,omitempty"`
-	Advice      []*JobAdvice `protobuf:"bytes,26,rep,name=advice,proto3" json:"advice,omitempty"` // from GetJob, and from WatchJob once the job has ended
-	Priority    int32        `protobuf:"zigzag32,27,opt,name=priority,proto3" json:"priority,omitempty"`
-	// Since 1.9:
-	RunId    string         `protobuf:"bytes,28,opt,name=run_id,json=runId,proto3" json:"run_id,omitempty"`
-	Holdings *Holdings      `protobuf:"bytes,29,opt,name=holdings,proto3" json:"holdings,omitempty"`                 // unset once it has ended
-	WallTime []*JobTimePart `protobuf:"bytes,35,rep,name=wall_time,json=wallTime,proto3" json:"wall_time,omitempty"` // sent when advice is
-	Lost     *LostInput     `protobuf:"bytes,40,opt,name=lost,proto3" json:"lost,omitempty"`
-	// Since 1.10. The counters have them too, for earlier clients, which shorten them.
-	Warnings []string `protobuf:"bytes,41,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	// Since 1.10, as in report.Job:
-	Repair         string           `protobuf:"bytes,42,opt,name=repair,proto3" json:"repair,omitempty"`
-	EarlierOutputs []*EarlierOutput `protobuf:"bytes,43,rep,name=earlier_outputs,json=earlierOutputs,proto3" json:"earlier_outputs,omitempty"`
-	Joins          []*JobJoin       `protobuf:"bytes,44,rep,name=joins,proto3" json:"joins,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	Loops              []*JobLoop             `protobuf:"bytes,23,rep,name=loops,proto3" json:"loops,omitempty"`
+	Notes              []string               `protobuf:"bytes,24,rep,name=notes,proto3" json:"notes,omitempty"`
+	Checkpoints        string                 `protobuf:"bytes,25,opt,name=checkpoints,proto3" json:"checkpoints,omitempty"`
+	Advice             []*JobAdvice           `protobuf:"bytes,26,rep,name=advice,proto3" json:"advice,omitempty"` // from GetJob, and from WatchJob once the job has ended
+	Priority           int32                  `protobuf:"zigzag32,27,opt,name=priority,proto3" json:"priority,omitempty"`
+	RunId              string                 `protobuf:"bytes,28,opt,name=run_id,json=runId,proto3" json:"run_id,omitempty"`
+	Holdings           *Holdings              `protobuf:"bytes,29,opt,name=holdings,proto3" json:"holdings,omitempty"`                 // unset once it has ended
+	WallTime           []*JobTimePart         `protobuf:"bytes,35,rep,name=wall_time,json=wallTime,proto3" json:"wall_time,omitempty"` // sent when advice is
+	Lost               *LostInput             `protobuf:"bytes,40,opt,name=lost,proto3" json:"lost,omitempty"`
+	Warnings           []string               `protobuf:"bytes,41,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Repair             string                 `protobuf:"bytes,42,opt,name=repair,proto3" json:"repair,omitempty"`
+	EarlierOutputs     []*EarlierOutput       `protobuf:"bytes,43,rep,name=earlier_outputs,json=earlierOutputs,proto3" json:"earlier_outputs,omitempty"`
+	Joins              []*JobJoin             `protobuf:"bytes,44,rep,name=joins,proto3" json:"joins,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Job) Reset() {
@@ -2538,11 +2476,11 @@ type JobStage struct {
 	ExpectedBytes int64                  `protobuf:"varint,9,opt,name=expected_bytes,json=expectedBytes,proto3" json:"expected_bytes,omitempty"`
 	Skew          *Skew                  `protobuf:"bytes,10,opt,name=skew,proto3" json:"skew,omitempty"`
 	FailedRecords int64                  `protobuf:"varint,11,opt,name=failed_records,json=failedRecords,proto3" json:"failed_records,omitempty"`
-	Input         string                 `protobuf:"bytes,12,opt,name=input,proto3" json:"input,omitempty"` // as in report.Stage; these three since 1.8
+	Input         string                 `protobuf:"bytes,12,opt,name=input,proto3" json:"input,omitempty"` // as in report.Stage, like the next two
 	Reads         []int32                `protobuf:"varint,13,rep,packed,name=reads,proto3" json:"reads,omitempty"`
 	Lookups       []int32                `protobuf:"varint,14,rep,packed,name=lookups,proto3" json:"lookups,omitempty"`
-	Concurrency   int32                  `protobuf:"varint,15,opt,name=concurrency,proto3" json:"concurrency,omitempty"` // of its calls; since 1.8
-	Progress      float64                `protobuf:"fixed64,16,opt,name=progress,proto3" json:"progress,omitempty"`      // as in report.Stage; since 1.9
+	Concurrency   int32                  `protobuf:"varint,15,opt,name=concurrency,proto3" json:"concurrency,omitempty"` // of its calls
+	Progress      float64                `protobuf:"fixed64,16,opt,name=progress,proto3" json:"progress,omitempty"`      // as in report.Stage
 	Needs         string                 `protobuf:"bytes,20,opt,name=needs,proto3" json:"needs,omitempty"`              // likewise
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3927,25 +3865,18 @@ var File_fletch_v1_cluster_proto protoreflect.FileDescriptor
 const file_fletch_v1_cluster_proto_rawDesc = "" +
 	"\n" +
 	"\x17fletch/v1/cluster.proto\x12\tfletch.v1\x1a\x1bfletch/v1/environment.proto\x1a\x17fletch/v1/replica.proto\x1a\x15fletch/v1/graph.proto\"\r\n" +
-	"\vPingRequest\"\x83\x02\n" +
+	"\vPingRequest\"{\n" +
 	"\tPingReply\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x10\n" +
 	"\x03pid\x18\x03 \x01(\x03R\x03pid\x12\x12\n" +
-	"\x04term\x18\x04 \x01(\x04R\x04term\x12\x18\n" +
-	"\aversion\x18\n" +
-	" \x01(\rR\aversion\x12\x1e\n" +
+	"\x04term\x18\x04 \x01(\x04R\x04term\x12\x1e\n" +
 	"\n" +
 	"generation\x18\v \x01(\x04R\n" +
-	"generation\x12\x1a\n" +
-	"\bprotocol\x18\x05 \x01(\rR\bprotocol\x12\x18\n" +
-	"\alookups\x18\x06 \x01(\bR\alookups\x12\x18\n" +
-	"\aoutputs\x18\a \x01(\bR\aoutputs\x12\x16\n" +
-	"\x06tokens\x18\b \x01(\bR\x06tokensJ\x04\b\t\x10\n" +
-	"\"G\n" +
+	"generation\"G\n" +
 	"\rStatusRequest\x12\x18\n" +
 	"\amasters\x18\x01 \x01(\bR\amasters\x12\x1c\n" +
-	"\tplatforms\x18\x02 \x01(\bR\tplatforms\"\xce\x02\n" +
+	"\tplatforms\x18\x02 \x01(\bR\tplatforms\"\xb2\x02\n" +
 	"\vStatusReply\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x16\n" +
@@ -3953,8 +3884,7 @@ const file_fletch_v1_cluster_proto_rawDesc = "" +
 	"\amasters\x18\x04 \x03(\v2\x11.fletch.v1.MasterR\amasters\x12+\n" +
 	"\aworkers\x18\x05 \x03(\v2\x11.fletch.v1.WorkerR\aworkers\x12\"\n" +
 	"\x04jobs\x18\x06 \x03(\v2\x0e.fletch.v1.JobR\x04jobs\x12\x14\n" +
-	"\x05leads\x18\a \x01(\bR\x05leads\x12\x1a\n" +
-	"\bforwards\x18\b \x01(\bR\bforwards\x12%\n" +
+	"\x05leads\x18\a \x01(\bR\x05leads\x12%\n" +
 	"\x05users\x18\t \x03(\v2\x0f.fletch.v1.UserR\x05users\x12\x1c\n" +
 	"\tplatforms\x18\n" +
 	" \x03(\tR\tplatforms\"\xdc\x01\n" +
@@ -4026,7 +3956,7 @@ const file_fletch_v1_cluster_proto_rawDesc = "" +
 	"\x12RemovePluginsReply\"@\n" +
 	"\x10GetPluginRequest\x12\x16\n" +
 	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x14\n" +
-	"\x05local\x18\x02 \x01(\bR\x05local\"\xa8\x02\n" +
+	"\x05local\x18\x02 \x01(\bR\x05local\"\x8c\x02\n" +
 	"\rSubmitRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06plugin\x18\x02 \x01(\tR\x06plugin\x12\x12\n" +
@@ -4034,8 +3964,7 @@ const file_fletch_v1_cluster_proto_rawDesc = "" +
 	"\x05graph\x18\x04 \x01(\v2\x10.fletch.v1.GraphR\x05graph\x12/\n" +
 	"\bsettings\x18\x05 \x01(\v2\x13.fletch.v1.SettingsR\bsettings\x12\x12\n" +
 	"\x04user\x18\x06 \x01(\tR\x04user\x12\x18\n" +
-	"\aprogram\x18\a \x01(\tR\aprogram\x12\x1a\n" +
-	"\bprotocol\x18\b \x01(\rR\bprotocol\x128\n" +
+	"\aprogram\x18\a \x01(\tR\aprogram\x128\n" +
 	"\venvironment\x18\t \x01(\v2\x16.fletch.v1.EnvironmentR\venvironment\"\xcb\x02\n" +
 	"\bSettings\x12\x1e\n" +
 	"\n" +

@@ -67,7 +67,7 @@ type ClusterClient interface {
 	GetPlugin(ctx context.Context, in *GetPluginRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[PluginChunk], error)
 	// StorePlugin stores a plugin on this master only. The leader uses it to reach the quorum of PutPlugin.
 	StorePlugin(ctx context.Context, opts ...grpc.CallOption) (grpc.ClientStreamingClient[PluginChunk, PutPluginReply], error)
-	// RemovePlugins removes this master's copies of uploads that the leader has evicted, unless a job needs them. Since 1.9.
+	// RemovePlugins removes this master's copies of uploads that the leader has evicted, unless a job needs them.
 	RemovePlugins(ctx context.Context, in *RemovePluginsRequest, opts ...grpc.CallOption) (*RemovePluginsReply, error)
 	// Submit adds a job. It may be sent again with the same id.
 	Submit(ctx context.Context, in *SubmitRequest, opts ...grpc.CallOption) (*SubmitReply, error)
@@ -90,7 +90,7 @@ type ClusterClient interface {
 	AddToken(ctx context.Context, in *AddTokenRequest, opts ...grpc.CallOption) (*AddTokenReply, error)
 	RevokeToken(ctx context.Context, in *RevokeTokenRequest, opts ...grpc.CallOption) (*RevokeTokenReply, error)
 	ListTokens(ctx context.Context, in *ListTokensRequest, opts ...grpc.CallOption) (*ListTokensReply, error)
-	// SetQuota changes what a user may have. Status lists the quotas. Since 1.9.
+	// SetQuota changes what a user may have. Status lists the quotas.
 	SetQuota(ctx context.Context, in *SetQuotaRequest, opts ...grpc.CallOption) (*SetQuotaReply, error)
 	// Backup returns the state that outlives a cluster: see docs/format/backup.md.
 	Backup(ctx context.Context, in *BackupRequest, opts ...grpc.CallOption) (*BackupReply, error)
@@ -419,7 +419,7 @@ type ClusterServer interface {
 	GetPlugin(*GetPluginRequest, grpc.ServerStreamingServer[PluginChunk]) error
 	// StorePlugin stores a plugin on this master only. The leader uses it to reach the quorum of PutPlugin.
 	StorePlugin(grpc.ClientStreamingServer[PluginChunk, PutPluginReply]) error
-	// RemovePlugins removes this master's copies of uploads that the leader has evicted, unless a job needs them. Since 1.9.
+	// RemovePlugins removes this master's copies of uploads that the leader has evicted, unless a job needs them.
 	RemovePlugins(context.Context, *RemovePluginsRequest) (*RemovePluginsReply, error)
 	// Submit adds a job. It may be sent again with the same id.
 	Submit(context.Context, *SubmitRequest) (*SubmitReply, error)
@@ -442,7 +442,7 @@ type ClusterServer interface {
 	AddToken(context.Context, *AddTokenRequest) (*AddTokenReply, error)
 	RevokeToken(context.Context, *RevokeTokenRequest) (*RevokeTokenReply, error)
 	ListTokens(context.Context, *ListTokensRequest) (*ListTokensReply, error)
-	// SetQuota changes what a user may have. Status lists the quotas. Since 1.9.
+	// SetQuota changes what a user may have. Status lists the quotas.
 	SetQuota(context.Context, *SetQuotaRequest) (*SetQuotaReply, error)
 	// Backup returns the state that outlives a cluster: see docs/format/backup.md.
 	Backup(context.Context, *BackupRequest) (*BackupReply, error)

@@ -14,7 +14,7 @@ import (
 // index and size, so that the returned value is safe to use without further checks. What can only be checked with the
 // whole graph is left to plan.Graph.Validate.
 
-// Limits for the contents of a message. Masters stop at an entry of the log that exceeds one, so a higher limit needs a new version of the cluster.
+// Limits for the contents of a message. Masters stop at an entry of the log that exceeds one, so a higher limit needs a new Protocol.
 const (
 	maxNodes      = 10_000
 	maxTasks      = 1_000_000

@@ -21,7 +21,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Environment is what a submitter gives to the executors of one job. It needs protocol 2.
+// Environment is what a submitter gives to the executors of one job.
 type Environment struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Variables     [][]byte               `protobuf:"bytes,1,rep,name=variables,proto3" json:"variables,omitempty"` // NAME=value

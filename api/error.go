@@ -34,6 +34,8 @@ func ErrorOf(err error) *Error {
 		m.Kind, m.Leader = uint32(kindNotLeader), Text(notLeader.Leader)
 	case errors.Is(err, ErrNewMasters):
 		m.Kind = uint32(kindNewMasters)
+	case errors.Is(err, ErrProtocol):
+		m.Kind = uint32(kindProtocol)
 	case errors.As(err, &notFound):
 		m.Kind, m.Subject = uint32(kindNotFound), Text(notFound.What)
 		if m.Class == uint32(fault.Retryable) {
@@ -85,6 +87,8 @@ func (m *Error) withCode(code codes.Code) error {
 		f.cause = &NotFound{What: m.GetSubject()}
 	case kindNewMasters:
 		f.cause = ErrNewMasters
+	case kindProtocol:
+		f.cause = ErrProtocol
 	default:
 		f.cause = causes[code]
 	}

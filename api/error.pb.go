@@ -79,7 +79,7 @@ type Error struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Class   uint32                 `protobuf:"varint,1,opt,name=class,proto3" json:"class,omitempty"` // fault.Class
 	Message string                 `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
-	// kind identifies the errors that callers distinguish: 1 NotLeader, 2 NotFound, 0 any other.
+	// kind identifies the errors that callers distinguish: see kind.go in package api. It is 0 for any other.
 	Kind uint32 `protobuf:"varint,3,opt,name=kind,proto3" json:"kind,omitempty"`
 	// leader is the address of the master that leads, if kind is NotLeader and the address is known.
 	Leader string `protobuf:"bytes,4,opt,name=leader,proto3" json:"leader,omitempty"`
@@ -89,7 +89,7 @@ type Error struct {
 	Frames string `protobuf:"bytes,6,opt,name=frames,proto3" json:"frames,omitempty"`
 	// subject is what was not found, if kind is NotFound.
 	Subject string `protobuf:"bytes,7,opt,name=subject,proto3" json:"subject,omitempty"`
-	// of_machine says that another machine may do what failed on this one. A master that does not know the field counts the failure.
+	// of_machine says that another machine may do what failed on this one.
 	OfMachine bool `protobuf:"varint,8,opt,name=of_machine,json=ofMachine,proto3" json:"of_machine,omitempty"`
 	// plan_lost says that the source of the attempt has to be planned again.
 	PlanLost bool `protobuf:"varint,9,opt,name=plan_lost,json=planLost,proto3" json:"plan_lost,omitempty"`

@@ -176,7 +176,7 @@ type ExecutorMessage_Rates struct {
 }
 
 type ExecutorMessage_Traffic struct {
-	Traffic *TrafficReport `protobuf:"bytes,20,opt,name=traffic,proto3,oneof"` // older agents ignore it
+	Traffic *TrafficReport `protobuf:"bytes,20,opt,name=traffic,proto3,oneof"`
 }
 
 type ExecutorMessage_Stack struct {
@@ -202,8 +202,6 @@ func (*ExecutorMessage_Stack) isExecutorMessage_Message() {}
 type ExecutorHello struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Pid           int64                  `protobuf:"varint,1,opt,name=pid,proto3" json:"pid,omitempty"`
-	Protocol      uint32                 `protobuf:"varint,2,opt,name=protocol,proto3" json:"protocol,omitempty"` // the version that the agent must know, whatever the job is
-	Stacks        bool                   `protobuf:"varint,20,opt,name=stacks,proto3" json:"stacks,omitempty"`    // it answers StackRequest; since 1.8
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -245,25 +243,10 @@ func (x *ExecutorHello) GetPid() int64 {
 	return 0
 }
 
-func (x *ExecutorHello) GetProtocol() uint32 {
-	if x != nil {
-		return x.Protocol
-	}
-	return 0
-}
-
-func (x *ExecutorHello) GetStacks() bool {
-	if x != nil {
-		return x.Stacks
-	}
-	return false
-}
-
 // Opened is what a program says when it has opened a plugin to describe its job.
 type Opened struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Protocol      uint32                 `protobuf:"varint,1,opt,name=protocol,proto3" json:"protocol,omitempty"`                                // api.Protocol
-	KnownProtocol uint32                 `protobuf:"varint,2,opt,name=known_protocol,json=knownProtocol,proto3" json:"known_protocol,omitempty"` // unused
+	Protocol      uint32                 `protobuf:"varint,1,opt,name=protocol,proto3" json:"protocol,omitempty"` // api.Protocol
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -301,13 +284,6 @@ func (*Opened) Descriptor() ([]byte, []int) {
 func (x *Opened) GetProtocol() uint32 {
 	if x != nil {
 		return x.Protocol
-	}
-	return 0
-}
-
-func (x *Opened) GetKnownProtocol() uint32 {
-	if x != nil {
-		return x.KnownProtocol
 	}
 	return 0
 }
@@ -858,11 +834,11 @@ type AgentMessage_Epochs struct {
 }
 
 type AgentMessage_Rates struct {
-	Rates *RateGrants `protobuf:"bytes,7,opt,name=rates,proto3,oneof"` // only after the executor has sent RateRequests, because older programs refuse it
+	Rates *RateGrants `protobuf:"bytes,7,opt,name=rates,proto3,oneof"` // only after the executor has sent RateRequests
 }
 
 type AgentMessage_Stack struct {
-	Stack *StackRequest `protobuf:"bytes,20,opt,name=stack,proto3,oneof"` // only if ExecutorHello allows it
+	Stack *StackRequest `protobuf:"bytes,20,opt,name=stack,proto3,oneof"`
 }
 
 func (*AgentMessage_Load) isAgentMessage_Message() {}
@@ -900,8 +876,8 @@ type Load struct {
 	// one of each counts, also after the secret has changed. Both are empty if the cluster has no secret.
 	Tickets       []string `protobuf:"bytes,13,rep,name=tickets,proto3" json:"tickets,omitempty"`
 	Servers       []string `protobuf:"bytes,14,rep,name=servers,proto3" json:"servers,omitempty"`
-	Profile       bool     `protobuf:"varint,15,opt,name=profile,proto3" json:"profile,omitempty"` // record a CPU profile; programs before version 1.8 ignore it
-	Preload       bool     `protobuf:"varint,16,opt,name=preload,proto3" json:"preload,omitempty"` // open the plugin even without stages; programs before version 1.9 ignore it
+	Profile       bool     `protobuf:"varint,15,opt,name=profile,proto3" json:"profile,omitempty"` // record a CPU profile
+	Preload       bool     `protobuf:"varint,16,opt,name=preload,proto3" json:"preload,omitempty"` // open the plugin even without stages
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1051,12 +1027,11 @@ func (x *Load) GetPreload() bool {
 type SetLimits struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	MemoryBytes int64                  `protobuf:"varint,1,opt,name=memory_bytes,json=memoryBytes,proto3" json:"memory_bytes,omitempty"`
-	// tickets and servers replace those of Load after the cluster's secret has changed; otherwise they are empty. They are part of this
-	// message because programs before version 1.8 ignore new fields, but refuse new messages.
+	// tickets and servers replace those of Load after the cluster's secret has changed; otherwise they are empty.
 	Tickets       []string `protobuf:"bytes,2,rep,name=tickets,proto3" json:"tickets,omitempty"`
 	Servers       []string `protobuf:"bytes,3,rep,name=servers,proto3" json:"servers,omitempty"`
-	TaskBytes     int64    `protobuf:"varint,4,opt,name=task_bytes,json=taskBytes,proto3" json:"task_bytes,omitempty"`    // what its tasks have asked for, besides memory_bytes; since protocol 3
-	AloneBytes    int64    `protobuf:"varint,5,opt,name=alone_bytes,json=aloneBytes,proto3" json:"alone_bytes,omitempty"` // memory_bytes if the worker had no other jobs; zero before version 1.9
+	TaskBytes     int64    `protobuf:"varint,4,opt,name=task_bytes,json=taskBytes,proto3" json:"task_bytes,omitempty"`    // what its tasks have asked for, besides memory_bytes
+	AloneBytes    int64    `protobuf:"varint,5,opt,name=alone_bytes,json=aloneBytes,proto3" json:"alone_bytes,omitempty"` // memory_bytes if the worker had no other jobs
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1624,14 +1599,11 @@ const file_fletch_v1_executor_proto_rawDesc = "" +
 	"\x05rates\x18\x06 \x01(\v2\x17.fletch.v1.RateRequestsH\x00R\x05rates\x124\n" +
 	"\atraffic\x18\x14 \x01(\v2\x18.fletch.v1.TrafficReportH\x00R\atraffic\x12(\n" +
 	"\x05stack\x18\x15 \x01(\v2\x10.fletch.v1.StackH\x00R\x05stackB\t\n" +
-	"\amessage\"U\n" +
+	"\amessage\"!\n" +
 	"\rExecutorHello\x12\x10\n" +
-	"\x03pid\x18\x01 \x01(\x03R\x03pid\x12\x1a\n" +
-	"\bprotocol\x18\x02 \x01(\rR\bprotocol\x12\x16\n" +
-	"\x06stacks\x18\x14 \x01(\bR\x06stacks\"K\n" +
+	"\x03pid\x18\x01 \x01(\x03R\x03pid\"$\n" +
 	"\x06Opened\x12\x1a\n" +
-	"\bprotocol\x18\x01 \x01(\rR\bprotocol\x12%\n" +
-	"\x0eknown_protocol\x18\x02 \x01(\rR\rknownProtocol\"0\n" +
+	"\bprotocol\x18\x01 \x01(\rR\bprotocol\"0\n" +
 	"\x06Loaded\x12&\n" +
 	"\x05error\x18\x01 \x01(\v2\x10.fletch.v1.ErrorR\x05error\"H\n" +
 	"\x0eProgressReport\x126\n" +

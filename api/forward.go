@@ -10,14 +10,14 @@ import (
 	"fletch/internal/auth/trust"
 )
 
-// The headers of forwarding: see docs/format/raft.md.
+// The headers of forwarding.
 const (
 	forwardHeader = "fletch-forward"
 	originHeader  = "fletch-origin-bin" // three values: role, name, address
 )
 
-// AllowForwarding returns a context whose calls a follower forwards to the leader. Other calls get NotLeader, by which workers and clients
-// before version 1.8 find the leader.
+// AllowForwarding returns a context whose calls a follower forwards to the leader. Other calls get NotLeader, which
+// tells the caller the direct way.
 func AllowForwarding(ctx context.Context) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, forwardHeader, "1")
 }

@@ -3,7 +3,6 @@ package api
 import (
 	"time"
 
-	"fletch/internal/diag/warning"
 	"fletch/report"
 )
 
@@ -17,7 +16,7 @@ func JobOf(j *report.Job) *Job {
 		Repair:          Text(j.Repair),
 		EarlierOutputs:  Each(j.EarlierOutputs, earlierOutputOf),
 		State:           string(j.State),
-		Counters:        countersOf(warning.Join(j.Counters, j.Warnings)),
+		Counters:        countersOf(j.Counters),
 		Error:           Text(j.Error),
 		Seconds:         j.Seconds,
 		CpuSeconds:      j.CPUSeconds,
@@ -86,6 +85,8 @@ func (m *Job) Report() (*report.Job, error) {
 		Checkpoints:     m.GetCheckpoints(),
 		Priority:        int(m.GetPriority()),
 		Notes:           m.GetNotes(),
+		Counters:        c.counters(m.GetCounters()),
+		Warnings:        m.GetWarnings(),
 		Joins:           Each(m.GetJoins(), c.jobJoin),
 	}
 	for _, a := range m.GetAdvice() {
@@ -104,11 +105,6 @@ func (m *Job) Report() (*report.Job, error) {
 		j.Events = append(j.Events, report.Event{Time: time.Unix(0, e.GetTimeUnixNanos()).UTC(), Text: e.GetText()})
 	}
 	j.Stages = Each(m.GetStages(), c.jobStage)
-	*j = j.WithCounters(m.GetCounters()) // a master before 1.8 sends the warnings as its tasks reported them
-	j.Counters = c.counters(j.Counters)
-	if len(m.GetWarnings()) > 0 {
-		j.Warnings = m.GetWarnings()
-	}
 	for _, o := range m.GetOutputs() {
 		j.Outputs = append(j.Outputs, report.Output{
 			Path:  o.GetPath(),

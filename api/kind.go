@@ -10,6 +10,7 @@ const (
 	kindNotLeader  kind = 1
 	kindNotFound   kind = 2
 	kindNewMasters kind = 3
+	kindProtocol   kind = 4
 )
 
 // NotLeader means that a master can't answer because it does not lead.

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"context"
 	"time"
 
 	"google.golang.org/grpc"
@@ -33,7 +32,8 @@ const (
 	pingTime    = 10 * time.Second
 )
 
-// ServerOptions returns the options for every gRPC server: limits, timeouts, and errors that go through Status.
+// ServerOptions returns the options for every gRPC server: limits, timeouts, the check of Protocol, and errors that go
+// through Status.
 func ServerOptions() []grpc.ServerOption {
 	return []grpc.ServerOption{
 		grpc.MaxRecvMsgSize(MaxMessageBytes),
@@ -43,18 +43,13 @@ func ServerOptions() []grpc.ServerOption {
 		grpc.ConnectionTimeout(connectTime),
 		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: idleTime, Time: pingAfter, Timeout: pingTime}),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: pingAfter / 2, PermitWithoutStream: true}),
-		grpc.UnaryInterceptor(func(ctx context.Context, request any, _ *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
-			reply, err := handle(ctx, request)
-			return reply, Status(err)
-		}),
-		grpc.StreamInterceptor(func(server any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
-			return Status(handle(server, serverStream{stream}))
-		}),
+		grpc.UnaryInterceptor(serveUnary),
+		grpc.StreamInterceptor(serveStream),
 	}
 }
 
-// DialOptions returns the options for every gRPC client: limits, timeouts, and errors that come from FromStatus.
-// creds authenticate this process; nil if the cluster has no secret.
+// DialOptions returns the options for every gRPC client: limits, timeouts, the check of Protocol, and errors that come
+// from FromStatus. creds authenticate this process; nil if the cluster has no secret.
 func DialOptions(creds *trust.Credentials) []grpc.DialOption {
 	return []grpc.DialOption{
 		grpc.WithTransportCredentials(credentials{creds}),
@@ -69,28 +64,7 @@ func DialOptions(creds *trust.Credentials) []grpc.DialOption {
 			Backoff:           backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: 2 * time.Second},
 			MinConnectTimeout: connectTime,
 		}),
-		grpc.WithUnaryInterceptor(func(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, call grpc.UnaryInvoker, options ...grpc.CallOption) error {
-			return FromStatus(call(ctx, method, request, reply, conn, options...))
-		}),
-		grpc.WithStreamInterceptor(func(ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn, method string, open grpc.Streamer, options ...grpc.CallOption) (grpc.ClientStream, error) {
-			stream, err := open(ctx, desc, conn, method, options...)
-			if err != nil {
-				return nil, FromStatus(err)
-			}
-			return clientStream{stream}, nil
-		}),
+		grpc.WithUnaryInterceptor(callUnary),
+		grpc.WithStreamInterceptor(callStream),
 	}
 }
-
-// serverStream is a stream whose errors come from FromStatus.
-type serverStream struct{ grpc.ServerStream }
-
-func (s serverStream) SendMsg(m any) error { return FromStatus(s.ServerStream.SendMsg(m)) }
-func (s serverStream) RecvMsg(m any) error { return FromStatus(s.ServerStream.RecvMsg(m)) }
-
-// clientStream is a stream whose errors come from FromStatus.
-type clientStream struct{ grpc.ClientStream }
-
-func (s clientStream) SendMsg(m any) error { return FromStatus(s.ClientStream.SendMsg(m)) }
-func (s clientStream) RecvMsg(m any) error { return FromStatus(s.ClientStream.RecvMsg(m)) }
-func (s clientStream) CloseSend() error    { return FromStatus(s.ClientStream.CloseSend()) }

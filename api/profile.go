@@ -8,6 +8,4 @@ const (
 	ProfileBegun = "begun"
 	// ProfileData is the level of a line whose text is the next portion of a profile, in base64.
 	ProfileData = "piece"
-	// ProfileHeader is set in a worker's response with these lines. A worker before version 1.8 sends the ordinary log instead.
-	ProfileHeader = "Fletch-Profile"
 )

@@ -110,7 +110,7 @@ type WorkerMessage_Heartbeat struct {
 }
 
 type WorkerMessage_Rates struct {
-	Rates *RateRequests `protobuf:"bytes,3,opt,name=rates,proto3,oneof"` // only if the Welcome allows it
+	Rates *RateRequests `protobuf:"bytes,3,opt,name=rates,proto3,oneof"`
 }
 
 func (*WorkerMessage_Hello) isWorkerMessage_Message() {}
@@ -134,8 +134,8 @@ type Hello struct {
 	Jobs              []string               `protobuf:"bytes,10,rep,name=jobs,proto3" json:"jobs,omitempty"`                                                     // jobs of which it holds blocks or executors
 	Epoch             uint64                 `protobuf:"varint,11,opt,name=epoch,proto3" json:"epoch,omitempty"`                                                  // of its last Welcome in this incarnation, which is also the epoch of what it runs; zero before the first
 	Leaving           bool                   `protobuf:"varint,12,opt,name=leaving,proto3" json:"leaving,omitempty"`                                              // as in Heartbeat
-	Build             []byte                 `protobuf:"bytes,13,opt,name=build,proto3" json:"build,omitempty"`                                                   // plugins.ThisProgram, to find out which plugins it can open; empty if unknown
-	Protocol          uint32                 `protobuf:"varint,14,opt,name=protocol,proto3" json:"protocol,omitempty"`                                            // api.Protocol; zero if it can't run the programs that jobs name
+	Build             string                 `protobuf:"bytes,13,opt,name=build,proto3" json:"build,omitempty"`                                                   // plugins.BuildID, for people
+	Platform          string                 `protobuf:"bytes,14,opt,name=platform,proto3" json:"platform,omitempty"`                                             // such as linux/amd64
 	Confined          bool                   `protobuf:"varint,15,opt,name=confined,proto3" json:"confined,omitempty"`                                            // the code of jobs can't reach what belongs to the worker or to other jobs
 	Unconfined        string                 `protobuf:"bytes,16,opt,name=unconfined,proto3" json:"unconfined,omitempty"`                                         // why it can
 	Limited           bool                   `protobuf:"varint,17,opt,name=limited,proto3" json:"limited,omitempty"`                                              // the kernel limits the memory of jobs
@@ -143,12 +143,10 @@ type Hello struct {
 	Mounts            string                 `protobuf:"bytes,19,opt,name=mounts,proto3" json:"mounts,omitempty"`                                                 // equal for workers that certainly see the same file systems; empty if unknown
 	Landlock          uint32                 `protobuf:"varint,31,opt,name=landlock,proto3" json:"landlock,omitempty"`                                            // the version of Landlock if jobs are confined with it; zero for namespaces
 	Former            []string               `protobuf:"bytes,30,rep,name=former,proto3" json:"former,omitempty"`                                                 // the incarnations that this process gave up when its masters were replaced
-	// Since 1.9:
-	Labels        []string `protobuf:"bytes,32,rep,name=labels,proto3" json:"labels,omitempty"`        // sorted
-	Dedicated     bool     `protobuf:"varint,33,opt,name=dedicated,proto3" json:"dedicated,omitempty"` // it takes only tasks that ask for a label
-	Probes        bool     `protobuf:"varint,40,opt,name=probes,proto3" json:"probes,omitempty"`       // it answers a ProbeOrder, and names itself to those who probe it
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Labels            []string               `protobuf:"bytes,32,rep,name=labels,proto3" json:"labels,omitempty"`                                                 // sorted
+	Dedicated         bool                   `protobuf:"varint,33,opt,name=dedicated,proto3" json:"dedicated,omitempty"`                                          // it takes only tasks that ask for a label
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Hello) Reset() {
@@ -265,18 +263,18 @@ func (x *Hello) GetLeaving() bool {
 	return false
 }
 
-func (x *Hello) GetBuild() []byte {
+func (x *Hello) GetBuild() string {
 	if x != nil {
 		return x.Build
 	}
-	return nil
+	return ""
 }
 
-func (x *Hello) GetProtocol() uint32 {
+func (x *Hello) GetPlatform() string {
 	if x != nil {
-		return x.Protocol
+		return x.Platform
 	}
-	return 0
+	return ""
 }
 
 func (x *Hello) GetConfined() bool {
@@ -342,13 +340,6 @@ func (x *Hello) GetDedicated() bool {
 	return false
 }
 
-func (x *Hello) GetProbes() bool {
-	if x != nil {
-		return x.Probes
-	}
-	return false
-}
-
 // Heartbeat says that a worker is running, with its news since the last one. It repeats ended attempts until the master has sent Done.
 type Heartbeat struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -360,11 +351,11 @@ type Heartbeat struct {
 	Kept          bool                   `protobuf:"varint,6,opt,name=kept,proto3" json:"kept,omitempty"`                                        // it runs nothing, and ends when it is Released: its next process continues with what it holds
 	DiskBytes     int64                  `protobuf:"varint,7,opt,name=disk_bytes,json=diskBytes,proto3" json:"disk_bytes,omitempty"`             // of the file system for intermediate data
 	DiskFreeBytes int64                  `protobuf:"varint,8,opt,name=disk_free_bytes,json=diskFreeBytes,proto3" json:"disk_free_bytes,omitempty"`
-	ForGood       bool                   `protobuf:"varint,9,opt,name=for_good,json=forGood,proto3" json:"for_good,omitempty"`          // it is leaving, no process will follow, and others can copy its outputs
-	Copied        []*Copied              `protobuf:"bytes,10,rep,name=copied,proto3" json:"copied,omitempty"`                           // each is sent once
-	Stores        []*StoreStatus         `protobuf:"bytes,20,rep,name=stores,proto3" json:"stores,omitempty"`                           // what executors have reported since the last heartbeat
-	Usage         *Usage                 `protobuf:"bytes,21,opt,name=usage,proto3" json:"usage,omitempty"`                             // unset before version 1.8
-	Jobs          []*JobUsage            `protobuf:"bytes,22,rep,name=jobs,proto3" json:"jobs,omitempty"`                               // none before version 1.9
+	ForGood       bool                   `protobuf:"varint,9,opt,name=for_good,json=forGood,proto3" json:"for_good,omitempty"` // it is leaving, no process will follow, and others can copy its outputs
+	Copied        []*Copied              `protobuf:"bytes,10,rep,name=copied,proto3" json:"copied,omitempty"`                  // each is sent once
+	Stores        []*StoreStatus         `protobuf:"bytes,20,rep,name=stores,proto3" json:"stores,omitempty"`                  // what executors have reported since the last heartbeat
+	Usage         *Usage                 `protobuf:"bytes,21,opt,name=usage,proto3" json:"usage,omitempty"`
+	Jobs          []*JobUsage            `protobuf:"bytes,22,rep,name=jobs,proto3" json:"jobs,omitempty"`
 	Probed        []*Probed              `protobuf:"bytes,23,rep,name=probed,proto3" json:"probed,omitempty"`                           // each is sent once
 	DiskFiller    string                 `protobuf:"bytes,24,opt,name=disk_filler,json=diskFiller,proto3" json:"disk_filler,omitempty"` // the job that has filled the disk within the last seconds
 	unknownFields protoimpl.UnknownFields
@@ -901,11 +892,11 @@ type MasterMessage_Rates struct {
 }
 
 type MasterMessage_Copy struct {
-	Copy *CopyOrder `protobuf:"bytes,13,opt,name=copy,proto3,oneof"` // since protocol 2
+	Copy *CopyOrder `protobuf:"bytes,13,opt,name=copy,proto3,oneof"`
 }
 
 type MasterMessage_Probe struct {
-	Probe *ProbeOrder `protobuf:"bytes,14,opt,name=probe,proto3,oneof"` // only if the Hello allows it
+	Probe *ProbeOrder `protobuf:"bytes,14,opt,name=probe,proto3,oneof"`
 }
 
 func (*MasterMessage_Welcome) isMasterMessage_Message() {}
@@ -944,7 +935,6 @@ type Welcome struct {
 	Epoch           uint64                 `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	HeartbeatMillis int64                  `protobuf:"varint,4,opt,name=heartbeat_millis,json=heartbeatMillis,proto3" json:"heartbeat_millis,omitempty"` // how often to send a Heartbeat
 	SilenceMillis   int64                  `protobuf:"varint,5,opt,name=silence_millis,json=silenceMillis,proto3" json:"silence_millis,omitempty"`       // after how long without a message the worker ends the connection
-	Rates           bool                   `protobuf:"varint,6,opt,name=rates,proto3" json:"rates,omitempty"`                                            // the leader keeps rate limits; false before version 1.8
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1014,13 +1004,6 @@ func (x *Welcome) GetSilenceMillis() int64 {
 	return 0
 }
 
-func (x *Welcome) GetRates() bool {
-	if x != nil {
-		return x.Rates
-	}
-	return false
-}
-
 // JobOrder describes a job before its first StartOrder on this stream.
 type JobOrder struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
@@ -1031,11 +1014,11 @@ type JobOrder struct {
 	Stages           []*Stage               `protobuf:"bytes,5,rep,name=stages,proto3" json:"stages,omitempty"` // none if the executor only performs steps
 	MaxLineBytes     int64                  `protobuf:"varint,6,opt,name=max_line_bytes,json=maxLineBytes,proto3" json:"max_line_bytes,omitempty"`
 	MaxFailedRecords int32                  `protobuf:"varint,7,opt,name=max_failed_records,json=maxFailedRecords,proto3" json:"max_failed_records,omitempty"`
-	Program          string                 `protobuf:"bytes,8,opt,name=program,proto3" json:"program,omitempty"`          // SHA-256 of the program that opens the plugin; empty: the worker's own
+	Program          string                 `protobuf:"bytes,8,opt,name=program,proto3" json:"program,omitempty"`          // SHA-256 of the program that opens the plugin; empty without a plugin: the worker's own
 	Profile          bool                   `protobuf:"varint,9,opt,name=profile,proto3" json:"profile,omitempty"`         // as in Load
 	Environment      *Environment           `protobuf:"bytes,10,opt,name=environment,proto3" json:"environment,omitempty"` // unset if the job has none
-	Preload          bool                   `protobuf:"varint,11,opt,name=preload,proto3" json:"preload,omitempty"`        // tasks will probably follow, so the worker should open the plugin now; workers before version 1.9 only fetch it
-	// Since 1.9, to divide the worker's memory and disk:
+	Preload          bool                   `protobuf:"varint,11,opt,name=preload,proto3" json:"preload,omitempty"`        // tasks will probably follow, so the worker should open the plugin now
+	// To divide the worker's memory and disk:
 	User          string `protobuf:"bytes,12,opt,name=user,proto3" json:"user,omitempty"`      // state.Job.Owner
 	Weight        int32  `protobuf:"varint,13,opt,name=weight,proto3" json:"weight,omitempty"` // of the user
 	unknownFields protoimpl.UnknownFields
@@ -1325,7 +1308,7 @@ type StartOrder struct {
 	Producers     uint64                 `protobuf:"varint,4,opt,name=producers,proto3" json:"producers,omitempty"`                        // version of the stage's ProducersOrder; zero for a source
 	Omit          []byte                 `protobuf:"bytes,5,opt,name=omit,proto3" json:"omit,omitempty"`                                   // records that were quarantined before, as in Quarantine
 	Extra         bool                   `protobuf:"varint,6,opt,name=extra,proto3" json:"extra,omitempty"`                                // the worker had no free slot, so this attempt gives way if memory is short
-	MemoryBytes   int64                  `protobuf:"varint,7,opt,name=memory_bytes,json=memoryBytes,proto3" json:"memory_bytes,omitempty"` // that the task has asked for, besides the engine's; since 1.9
+	MemoryBytes   int64                  `protobuf:"varint,7,opt,name=memory_bytes,json=memoryBytes,proto3" json:"memory_bytes,omitempty"` // that the task has asked for, besides the engine's
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1767,7 +1750,6 @@ type ProbeOrder struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Worker        string                 `protobuf:"bytes,1,opt,name=worker,proto3" json:"worker,omitempty"`
 	Address       string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
-	Named         bool                   `protobuf:"varint,3,opt,name=named,proto3" json:"named,omitempty"`   // Hello.probes of that worker
 	Urgent        bool                   `protobuf:"varint,4,opt,name=urgent,proto3" json:"urgent,omitempty"` // the answer should not wait for the next regular heartbeat
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1815,13 +1797,6 @@ func (x *ProbeOrder) GetAddress() string {
 		return x.Address
 	}
 	return ""
-}
-
-func (x *ProbeOrder) GetNamed() bool {
-	if x != nil {
-		return x.Named
-	}
-	return false
 }
 
 func (x *ProbeOrder) GetUrgent() bool {
@@ -1892,7 +1867,7 @@ const file_fletch_v1_worker_proto_rawDesc = "" +
 	"\x05hello\x18\x01 \x01(\v2\x10.fletch.v1.HelloH\x00R\x05hello\x124\n" +
 	"\theartbeat\x18\x02 \x01(\v2\x14.fletch.v1.HeartbeatH\x00R\theartbeat\x12/\n" +
 	"\x05rates\x18\x03 \x01(\v2\x17.fletch.v1.RateRequestsH\x00R\x05ratesB\t\n" +
-	"\amessage\"\x81\x05\n" +
+	"\amessage\"\xe9\x04\n" +
 	"\x05Hello\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x18\n" +
@@ -1907,8 +1882,8 @@ const file_fletch_v1_worker_proto_rawDesc = "" +
 	" \x03(\tR\x04jobs\x12\x14\n" +
 	"\x05epoch\x18\v \x01(\x04R\x05epoch\x12\x18\n" +
 	"\aleaving\x18\f \x01(\bR\aleaving\x12\x14\n" +
-	"\x05build\x18\r \x01(\fR\x05build\x12\x1a\n" +
-	"\bprotocol\x18\x0e \x01(\rR\bprotocol\x12\x1a\n" +
+	"\x05build\x18\r \x01(\tR\x05build\x12\x1a\n" +
+	"\bplatform\x18\x0e \x01(\tR\bplatform\x12\x1a\n" +
 	"\bconfined\x18\x0f \x01(\bR\bconfined\x12\x1e\n" +
 	"\n" +
 	"unconfined\x18\x10 \x01(\tR\n" +
@@ -1919,8 +1894,7 @@ const file_fletch_v1_worker_proto_rawDesc = "" +
 	"\blandlock\x18\x1f \x01(\rR\blandlock\x12\x16\n" +
 	"\x06former\x18\x1e \x03(\tR\x06former\x12\x16\n" +
 	"\x06labels\x18  \x03(\tR\x06labels\x12\x1c\n" +
-	"\tdedicated\x18! \x01(\bR\tdedicated\x12\x16\n" +
-	"\x06probes\x18( \x01(\bR\x06probes\"\xb9\x04\n" +
+	"\tdedicated\x18! \x01(\bR\tdedicated\"\xb9\x04\n" +
 	"\tHeartbeat\x12-\n" +
 	"\x05ended\x18\x01 \x03(\v2\x17.fletch.v1.AttemptEndedR\x05ended\x126\n" +
 	"\bprogress\x18\x02 \x03(\v2\x1a.fletch.v1.AttemptProgressR\bprogress\x12%\n" +
@@ -1971,14 +1945,13 @@ const file_fletch_v1_worker_proto_rawDesc = "" +
 	"\x05rates\x18\f \x01(\v2\x15.fletch.v1.RateGrantsH\x00R\x05rates\x12*\n" +
 	"\x04copy\x18\r \x01(\v2\x14.fletch.v1.CopyOrderH\x00R\x04copy\x12-\n" +
 	"\x05probe\x18\x0e \x01(\v2\x15.fletch.v1.ProbeOrderH\x00R\x05probeB\t\n" +
-	"\amessage\"\xb5\x01\n" +
+	"\amessage\"\x9f\x01\n" +
 	"\aWelcome\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12)\n" +
 	"\x10heartbeat_millis\x18\x04 \x01(\x03R\x0fheartbeatMillis\x12%\n" +
-	"\x0esilence_millis\x18\x05 \x01(\x03R\rsilenceMillis\x12\x14\n" +
-	"\x05rates\x18\x06 \x01(\bR\x05rates\"\xa2\x03\n" +
+	"\x0esilence_millis\x18\x05 \x01(\x03R\rsilenceMillis\"\xa2\x03\n" +
 	"\bJobOrder\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x16\n" +
 	"\x06plugin\x18\x02 \x01(\tR\x06plugin\x12\x12\n" +
@@ -2038,12 +2011,11 @@ const file_fletch_v1_worker_proto_rawDesc = "" +
 	"\x06Copied\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\tR\aattempt\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\x12\x12\n" +
-	"\x04gone\x18\x03 \x01(\bR\x04gone\"l\n" +
+	"\x04gone\x18\x03 \x01(\bR\x04gone\"V\n" +
 	"\n" +
 	"ProbeOrder\x12\x16\n" +
 	"\x06worker\x18\x01 \x01(\tR\x06worker\x12\x18\n" +
-	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +
-	"\x05named\x18\x03 \x01(\bR\x05named\x12\x16\n" +
+	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x16\n" +
 	"\x06urgent\x18\x04 \x01(\bR\x06urgent\"6\n" +
 	"\x06Probed\x12\x16\n" +
 	"\x06worker\x18\x01 \x01(\tR\x06worker\x12\x14\n" +

@@ -91,7 +91,7 @@ func (w *Worker) StateText() string {
 // Status describes the cluster. If the error is a NoLeaderError, Status may still return the answer of another master.
 func (c *Client) Status(ctx context.Context) (s Status, err error) {
 	err = c.callAt(ctx, func(ctx context.Context, address string, master api.ClusterClient) error {
-		reply, err := leaderStatus(ctx, address, master, &api.StatusRequest{})
+		reply, err := leaderStatus(ctx, master, &api.StatusRequest{})
 		if err != nil {
 			return err
 		}
@@ -104,11 +104,10 @@ func (c *Client) Status(ctx context.Context) (s Status, err error) {
 	return s, err
 }
 
-// Platforms returns the platforms of the connected workers, such as linux/arm64, sorted and without duplicates. Masters
-// before version 1.10 report none.
+// Platforms returns the platforms of the connected workers, such as linux/arm64, sorted and without duplicates.
 func (c *Client) Platforms(ctx context.Context) (platforms []string, err error) {
 	err = c.callAt(ctx, func(ctx context.Context, address string, master api.ClusterClient) error {
-		reply, err := leaderStatus(ctx, address, master, &api.StatusRequest{Masters: true, Platforms: true})
+		reply, err := leaderStatus(ctx, master, &api.StatusRequest{Masters: true, Platforms: true})
 		platforms = reply.GetPlatforms()
 		return err
 	})
@@ -116,9 +115,9 @@ func (c *Client) Platforms(ctx context.Context) (platforms []string, err error) 
 }
 
 // leaderStatus accepts only the leader's answer. Any master answers, but only the leader knows the workers, the jobs and the current members.
-func leaderStatus(ctx context.Context, address string, master api.ClusterClient, r *api.StatusRequest) (*api.StatusReply, error) {
+func leaderStatus(ctx context.Context, master api.ClusterClient, r *api.StatusRequest) (*api.StatusReply, error) {
 	reply, err := master.Status(ctx, r)
-	if err == nil && !reply.GetLeads() && reply.GetLeader() != address {
+	if err == nil && !reply.GetLeads() {
 		return nil, &api.NotLeader{}
 	}
 	return reply, err
@@ -162,7 +161,7 @@ func (c *Client) RemoveMaster(ctx context.Context, id, user string) (Status, err
 	var reply *api.StatusReply
 	wasMember := false
 	err := c.callAt(ctx, func(ctx context.Context, address string, master api.ClusterClient) error {
-		before, err := leaderStatus(ctx, address, master, &api.StatusRequest{Masters: true})
+		before, err := leaderStatus(ctx, master, &api.StatusRequest{Masters: true})
 		if err != nil {
 			return err
 		}
@@ -170,7 +169,7 @@ func (c *Client) RemoveMaster(ctx context.Context, id, user string) (Status, err
 		wasMember = wasMember || isMember
 		reply, err = master.RemoveMaster(ctx, &api.RemoveMasterRequest{Id: id, User: api.Text(user)})
 		if err != nil && wasMember && !isMember && !isLeaderError(err) && fault.ClassOf(err) == fault.Permanent {
-			reply, err = leaderStatus(ctx, address, master, &api.StatusRequest{}) // an earlier leader has made the change, but could not answer
+			reply, err = leaderStatus(ctx, master, &api.StatusRequest{}) // an earlier leader has made the change, but could not answer
 		}
 		return err
 	})

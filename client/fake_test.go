@@ -165,7 +165,7 @@ func (m *fakeMaster) Status(context.Context, *api.StatusRequest) (*api.StatusRep
 	c := m.cluster
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	reply := &api.StatusReply{Cluster: "fake"}
+	reply := &api.StatusReply{Cluster: "fake", Leads: c.mu.leader == m}
 	if c.mu.leader != nil {
 		reply.Leader = c.mu.leader.address
 	}
@@ -210,7 +210,10 @@ func (m *fakeMaster) Submit(_ context.Context, r *api.SubmitRequest) (*api.Submi
 	return &api.SubmitReply{Id: r.GetId(), Warnings: []string{"mind the gap"}}, nil
 }
 
-func (m *fakeMaster) GetJob(_ context.Context, r *api.GetJobRequest) (*api.Job, error) {
+func (m *fakeMaster) GetJob(ctx context.Context, r *api.GetJobRequest) (*api.Job, error) {
+	if api.MayForward(ctx) { // the client is still connecting to the leader
+		return nil, &api.NotLeader{}
+	}
 	if err := m.enter(); err != nil {
 		return nil, err
 	}

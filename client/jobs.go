@@ -1,7 +1,6 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,8 +23,7 @@ type Submission struct {
 	ID           string // of lower-case letters, digits and hyphens; Run chooses one if it is empty
 	Graph        *plan.Graph
 	Plugin       string // SHA-256 of a plugin that the cluster has
-	Program      string // SHA-256 of the program that opens the plugin, which the cluster has too; empty: the workers' own
-	Protocol     uint32 // of the program; zero: that of this package
+	Program      string // SHA-256 of the program that opens the plugin, which the cluster has too
 	Args         []string
 	User         string
 	Partitions   int   // zero: depends on the input's size
@@ -107,18 +105,20 @@ func (c *Client) Submit(ctx context.Context, s Submission) (warnings []string, e
 
 // request checks the settings and the environment, and returns a request that lacks only files.
 func (s *Submission) request() (*api.SubmitRequest, error) {
+	if s.Plugin != "" && s.Program == "" {
+		return nil, errors.New("the submission lacks the program that opens its plugin: submit the file of fletch build with Run")
+	}
 	maxFailed, err := plan.MaxFailed(s.MaxFailedRecords, s.MaxFailedShare)
 	if err != nil {
 		return nil, err
 	}
 	r := &api.SubmitRequest{
-		Id:       s.ID,
-		Plugin:   s.Plugin,
-		Program:  s.Program,
-		Protocol: cmp.Or(s.Protocol, api.Protocol),
-		Args:     s.Args,
-		Graph:    api.GraphOf(s.Graph),
-		User:     api.Text(s.User),
+		Id:      s.ID,
+		Plugin:  s.Plugin,
+		Program: s.Program,
+		Args:    s.Args,
+		Graph:   api.GraphOf(s.Graph),
+		User:    api.Text(s.User),
 		Settings: &api.Settings{
 			Partitions:       int32(s.Partitions),
 			MaxLineBytes:     s.MaxLineBytes,

@@ -9,11 +9,7 @@ import (
 	"net/http"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	"fletch/api"
-	"fletch/fault"
 	"fletch/internal/auth/trust"
 	"fletch/internal/coord/backoff"
 )
@@ -28,9 +24,6 @@ func (c *Client) Journal(ctx context.Context, id string) (lines []byte, err erro
 			var portion *api.JournalPiece
 			portion, err = stream.Recv()
 			all.Write(portion.GetData())
-		}
-		if status.Code(err) == codes.Unimplemented {
-			return fault.WithClass(fault.Permanent, errors.New("the cluster's masters run a fletch before version 1.5, which keeps no journals: upgrade them first"))
 		}
 		if !errors.Is(err, io.EOF) {
 			return err

@@ -36,7 +36,7 @@ func (c *Client) Profiles(ctx context.Context, id string) (map[string]Profiles, 
 	return workers, err
 }
 
-// with adds a line. It ignores the lines of the ordinary log, which a master before version 1.8 sends.
+// with adds a line.
 func (p Profiles) with(l *api.LogLine) Profiles {
 	switch level := l.GetLevel(); {
 	case level == api.ProfileBegun:

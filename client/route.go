@@ -37,14 +37,13 @@ type answer struct {
 	err     error
 }
 
-// leads reports whether the leader has answered at its advertised address. A tunnel from that address may end at a follower, which masters before
-// version 1.8 don't reveal.
+// leads reports whether the leader has answered at its advertised address. A tunnel from that address may end at a follower.
 func (a answer) leads() bool {
-	return a.status.GetLeader() == a.address && (a.status.GetLeads() || !a.status.GetForwards())
+	return a.status.GetLeader() == a.address && a.status.GetLeads()
 }
 
 // forwards reports whether calls to the address would reach a leader.
-func (a answer) forwards() bool { return a.status.GetForwards() && a.status.GetLeader() != "" }
+func (a answer) forwards() bool { return a.status.GetLeader() != "" }
 
 // named returns the advertised addresses in the answer.
 func (a answer) named() (addresses []string) {
@@ -139,7 +138,7 @@ func (c *Client) follow(ctx context.Context, from route, address string) {
 // probe asks one master who leads.
 func (c *Client) probe(ctx context.Context, address string) answer {
 	status, err := c.status(ctx, address, &api.StatusRequest{Masters: true})
-	if status.GetForwards() && status.GetLeader() == "" && len(status.GetMasters()) == 0 {
+	if err == nil && status.GetLeader() == "" && len(status.GetMasters()) == 0 {
 		err = api.ErrNoMembers
 	}
 	return answer{address, status, err}

@@ -26,7 +26,7 @@ type follower struct {
 }
 
 func (f *follower) Status(context.Context, *api.StatusRequest) (*api.StatusReply, error) {
-	return &api.StatusReply{Cluster: f.cluster, Leader: f.leader, Masters: f.others, Leads: f.leads, Forwards: true}, f.refusal
+	return &api.StatusReply{Cluster: f.cluster, Leader: f.leader, Masters: f.others, Leads: f.leads}, f.refusal
 }
 
 func (f *follower) ListJobs(ctx context.Context, _ *api.ListJobsRequest) (*api.ListJobsReply, error) {

@@ -17,7 +17,7 @@ import (
 	"fletch/report"
 )
 
-// Run submits the job in a file that fletch build has made, and waits for its end. It fills in the Graph, Plugin, Program and Protocol of s,
+// Run submits the job in a file that fletch build has made, and waits for its end. It fills in the Graph, Plugin and Program of s,
 // and its ID if that is empty. The error is nil only if the job has succeeded.
 //
 // If another job is a try of the run s.RunID, Run joins it, and returns that job. It waits for other runs of the job, and finishes one that has
@@ -80,7 +80,7 @@ func (c *Client) submitFile(ctx context.Context, file string, s Submission) (id 
 	command.RunID, command.Checkpoints, command.Repairs = s.RunID, s.Checkpoints, s.Redo || s.Rebuild
 	command.Warn = func(texts ...string) { warnings.Add(texts...) }
 	command.Add = func(id string, job upload.Job) error {
-		s.ID, s.Graph, s.Plugin, s.Program, s.Protocol = id, job.Graph, job.Plugin, job.Program, job.Protocol
+		s.ID, s.Graph, s.Plugin, s.Program = id, job.Graph, job.Plugin, job.Program
 		texts, err := c.Submit(ctx, s)
 		warnings.Add(texts...)
 		return err

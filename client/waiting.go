@@ -21,7 +21,7 @@ func (s *Submission) reportWaiting(ctx context.Context, master api.ClusterClient
 	}
 	return backoff.Go(ctx, func(ctx context.Context) {
 		for pause, last := waitingAfter, ""; backoff.Sleep(ctx, pause) == nil; pause = waitingInterval {
-			// Submit reports what is wrong with the master. Those before version 1.8 answer that there is no such job.
+			// Submit reports what is wrong with the master.
 			if j, err := master.GetJob(ctx, &api.GetJobRequest{Id: s.ID, Submission: true}); err == nil && j.GetWaits() != "" && j.GetWaits() != last {
 				last = j.GetWaits()
 				s.Waiting(last)

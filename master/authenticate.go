@@ -102,7 +102,7 @@ func (m *Master) authenticate(r *http.Request) (who trust.Identity, err error) {
 		return peer.Identity, nil
 	}
 	token, isToken := trust.ParseToken(text)
-	who, isKey := m.config.Credentials.VerifyPageKey(text, peer.Role, time.Now())
+	who, isKey := m.config.Credentials.VerifyPageKey(text, time.Now())
 	switch {
 	case !shown:
 		return who, api.ErrUnproven

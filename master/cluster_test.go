@@ -212,7 +212,6 @@ func (c *cluster) plugin(client api.ClusterClient) (string, error) {
 // submit submits a job, across changes of the leader, and fails the test if it is refused.
 func (c *cluster) submit(r *api.SubmitRequest) {
 	c.t.Helper()
-	r.Protocol = api.Protocol
 	eventually(c.t, "a leader takes the job", func() bool {
 		client := c.client()
 		var err error

@@ -129,7 +129,6 @@ func (l *leader) register(ctx context.Context, c *connection, hello *api.Hello) 
 	if err := l.checkIncarnation(ctx, hello); err != nil {
 		return err
 	}
-	hello.Build = []byte(l.builds.learn(hello.GetBuild())) // the full description stays here, the Coordinator gets only the build
 	registered := make(chan error, 1)
 	err := l.do(ctx, func() {
 		if c.ended != nil {

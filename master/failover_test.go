@@ -52,7 +52,7 @@ func TestDeposedLeaderAnswersNothing(t *testing.T) {
 			return err
 		},
 		"submit": func() error {
-			_, err := client.Submit(ctx, &api.SubmitRequest{Protocol: api.Protocol, Id: "job-1", Graph: twoStages("/out", 10)})
+			_, err := client.Submit(ctx, &api.SubmitRequest{Id: "job-1", Graph: twoStages("/out", 10)})
 			return err
 		},
 		"watch": func() error {

@@ -15,8 +15,7 @@ import (
 const (
 	maxSlots       = 4096
 	maxReported    = 100_000 // attempts, and as many jobs; a worker has a few of each for a slot
-	maxVersionText = 300     // bytes
-	maxBuildText   = 1 << 20 // bytes
+	maxVersionText = 300     // bytes of its version, build and platform
 )
 
 // checkHello refuses a worker that belongs to another cluster or reports impossible values. Its state.Register is
@@ -37,10 +36,8 @@ func checkHello(h *api.Hello, cluster string) error {
 		return fmt.Errorf("worker %.100q has invalid labels, or is dedicated and has none: correct --labels", h.GetId())
 	case h.GetMemoryBytes() < 0:
 		return fmt.Errorf("worker %.100q has %d bytes of memory: correct --memory", h.GetId(), h.GetMemoryBytes())
-	case len(h.GetVersion()) > maxVersionText:
-		return fmt.Errorf("worker %.100q has a version of %d bytes: the limit is %d", h.GetId(), len(h.GetVersion()), maxVersionText)
-	case len(h.GetBuild()) > maxBuildText:
-		return fmt.Errorf("worker %.100q describes its program in %d bytes: the limit is %d", h.GetId(), len(h.GetBuild()), maxBuildText)
+	case len(h.GetVersion()+h.GetBuild()+h.GetPlatform()) > maxVersionText:
+		return fmt.Errorf("worker %.100q describes its version in more than %d bytes", h.GetId(), maxVersionText)
 	}
 	return nil
 }

@@ -134,11 +134,6 @@ func TestFollowerPassesOnWhoAsks(t *testing.T) {
 				if code := answerCode(t, transport, r); code != want {
 					t.Errorf("%v asks %s for %s while %s leads: %d", who, m.config.ID, path, leader.config.ID, code)
 				}
-				// A worker can sign such a key, so a follower must not vouch for it.
-				r.Header.Set("Authorization", "Bearer "+creds(who).ForwardedKey(trust.Identity{Role: trust.Owner, Name: "eve"}, time.Now().Add(time.Hour)))
-				if code := answerCode(t, transport, r); code != http.StatusUnauthorized {
-					t.Errorf("%v sends %s the key of a forwarded request: %d", who, m.config.ID, code)
-				}
 			}
 		}
 	}

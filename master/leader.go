@@ -51,10 +51,10 @@ func (m *Master) run(ctx context.Context, term uint64) error {
 	m.metrics.term.Set(float64(term))
 	l.lead = lead.New(lead.Config{
 		Master: m.config.ID, Cluster: m.config.Cluster, Term: term, LostAfter: m.config.LostAfter, Kinds: m.config.WorkerKinds, Log: m.config.Log,
-		Ended:           func(outcome string) { m.metrics.ended.WithLabelValues(outcome).Inc() },
-		JobEnded:        func(s state.Status) { m.metrics.jobsEnded.WithLabelValues(s.String()).Inc() },
-		KeepLogs:        l.keepLogs,
-		Incompatibility: l.incompatibility, Machine: machineOf(), Secrets: l.secretsOf, Hidden: m.config.hidden(),
+		Ended:    func(outcome string) { m.metrics.ended.WithLabelValues(outcome).Inc() },
+		JobEnded: func(s state.Status) { m.metrics.jobsEnded.WithLabelValues(s.String()).Inc() },
+		KeepLogs: l.keepLogs,
+		Platform: l.platformOf, Machine: machineOf(), Secrets: l.secretsOf, Hidden: m.config.hidden(),
 	}, l, time.Now())
 	l.openLedger()
 	m.leading.Store(l)

@@ -227,9 +227,6 @@ func (j *jobLogs) fetch(ctx context.Context, w state.Worker) (found bool, err er
 	default:
 		return false, fmt.Errorf("it answers %s", response.Status)
 	}
-	if j.request.GetProfile() && response.Header.Get(api.ProfileHeader) == "" {
-		return false, errors.New("it runs a fletch before version 1.8, which records no profiles")
-	}
 	stalled := time.AfterFunc(logTimeout, func() { cancel(fmt.Errorf("it sent nothing for %v", logTimeout)) })
 	defer stalled.Stop()
 	lines := bufio.NewScanner(response.Body)

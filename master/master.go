@@ -131,7 +131,7 @@ type Master struct {
 	storingProgram  atomic.Bool // see program.go
 	space           space
 	retention       *retention
-	builds          builds
+	platforms       platforms
 	peers           peers
 	metrics         *metrics
 	dirRemoved      chan error // receives the error that ends Run if the data directory is gone; never closed

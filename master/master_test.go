@@ -62,7 +62,7 @@ func TestSubmission(t *testing.T) {
 		t.Fatal(err)
 	}
 	graph.Nodes[0].Source = &api.Input{Patterns: [][]byte{[]byte(dir)}}
-	reply, err := client.Submit(t.Context(), &api.SubmitRequest{Protocol: api.Protocol, Id: "job-1", Graph: graph, Plugin: plugin})
+	reply, err := client.Submit(t.Context(), &api.SubmitRequest{Id: "job-1", Graph: graph, Plugin: plugin})
 	if err != nil || len(reply.GetWarnings()) != 1 || !strings.Contains(reply.GetWarnings()[0], "is in the input") {
 		t.Errorf("%v, %v", reply, err)
 	}
@@ -81,11 +81,11 @@ func TestSubmitAgain(t *testing.T) {
 	c.submit(request)
 	c.wait("job-1")
 	c.submit(request) // the client may not have received the first answer
-	other := &api.SubmitRequest{Protocol: api.Protocol, Id: "job-1", Graph: twoStages(filepath.Join(dir, "other"), 10), Plugin: request.GetPlugin()}
+	other := &api.SubmitRequest{Id: "job-1", Graph: twoStages(filepath.Join(dir, "other"), 10), Plugin: request.GetPlugin()}
 	if _, err := c.client().Submit(t.Context(), other); err == nil || !strings.Contains(err.Error(), "belongs to another job") {
 		t.Errorf("another job of the same id: %v", err)
 	}
-	next := &api.SubmitRequest{Protocol: api.Protocol, Id: "job-2", Graph: twoStages(filepath.Join(dir, "out"), 10), Plugin: request.GetPlugin()}
+	next := &api.SubmitRequest{Id: "job-2", Graph: twoStages(filepath.Join(dir, "out"), 10), Plugin: request.GetPlugin()}
 	if _, err := c.client().Submit(t.Context(), next); err == nil || !strings.Contains(err.Error(), "already exists") || fault.ClassOf(err) != fault.Permanent {
 		t.Errorf("an output that exists: %v", err)
 	}
@@ -93,7 +93,7 @@ func TestSubmitAgain(t *testing.T) {
 
 func TestUnknownPluginIsRefused(t *testing.T) {
 	c := newCluster(t, 1)
-	r := &api.SubmitRequest{Protocol: api.Protocol, Id: "job-1", Graph: twoStages(filepath.Join(t.TempDir(), "out"), 10), Plugin: strings.Repeat("ab", 32)}
+	r := &api.SubmitRequest{Id: "job-1", Graph: twoStages(filepath.Join(t.TempDir(), "out"), 10), Plugin: strings.Repeat("ab", 32)}
 	if _, err := c.client().Submit(t.Context(), r); err == nil || !strings.Contains(err.Error(), "there is no plugin abab") {
 		t.Errorf("submit: %v", err)
 	}

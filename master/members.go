@@ -2,6 +2,7 @@ package master
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -40,6 +41,9 @@ func (m *Master) checkJoin(ctx context.Context, r *api.AddMasterRequest) error {
 	other := api.NewClusterClient(connection)
 	reply, err := other.Ping(ctx, &api.PingRequest{})
 	switch {
+	case errors.Is(err, api.ErrProtocol):
+		return fault.Permanentf("the master at %s has another protocol: start it with this cluster's version of fletch",
+			r.GetAddress())
 	case err != nil:
 		return fault.WithClass(fault.Permanent, fmt.Errorf("no master answers at %s: start it first, with --join %s (%w)", r.GetAddress(), m.address, err))
 	case reply.GetId() != r.GetId():

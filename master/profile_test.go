@@ -12,15 +12,14 @@ import (
 	"fletch/test/fakeworker"
 )
 
-// TestProfiles reads the profiles of a job that has ended from two workers, of which one is too old to have any.
+// TestProfiles reads the profiles of a job that has ended from two workers.
 func TestProfiles(t *testing.T) {
 	c := newCluster(t, 1)
-	for _, id := range []string{"new", "old"} {
+	for _, id := range []string{"w1", "w2"} {
 		c.worker(&fakeworker.Worker{ID: id, Slots: 10, Attempt: succeed, Address: logServer(t, func(w http.ResponseWriter, r *http.Request) {
 			level := "INFO"
-			if id == "new" && r.FormValue("profile") == "1" {
+			if r.FormValue("profile") == "1" {
 				level = api.ProfileData
-				w.Header().Set(api.ProfileHeader, "1")
 			}
 			fmt.Fprintf(w, `{"time":"2026-01-02T03:04:05Z","level":%q,"text":"text"}`+"\n", level)
 		})})
@@ -33,7 +32,7 @@ func TestProfiles(t *testing.T) {
 		lines = append(lines, line.GetWorker()+" "+line.GetLevel()+" "+line.GetText())
 	}
 	slices.Sort(lines)
-	want := []string{"new piece text", "old WARN can't read the log of this worker: it runs a fletch before version 1.8, which records no profiles"}
+	want := []string{"w1 piece text", "w2 piece text"}
 	if !slices.Equal(lines, want) {
 		t.Errorf("lines %q, want %q", lines, want)
 	}

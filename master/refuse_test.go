@@ -38,7 +38,7 @@ func TestMalformedGraphIsRefused(t *testing.T) {
 	} {
 		graph := twoStages(output, 10)
 		damage(graph)
-		_, err := client.Submit(t.Context(), &api.SubmitRequest{Protocol: api.Protocol, Id: "job-1", Graph: graph, Plugin: sha256})
+		_, err := client.Submit(t.Context(), &api.SubmitRequest{Id: "job-1", Graph: graph, Plugin: sha256})
 		if err == nil || fault.ClassOf(err) != fault.Permanent {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -47,7 +47,6 @@ func TestMalformedGraphIsRefused(t *testing.T) {
 		"no graph": {Id: "job-1", Plugin: sha256},
 		"a name":   {Id: "../job", Plugin: sha256, Graph: twoStages(output, 10)},
 	} {
-		r.Protocol = api.Protocol
 		if _, err := client.Submit(t.Context(), r); err == nil || fault.ClassOf(err) != fault.Permanent {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -76,7 +75,7 @@ func TestSubmitAgainAfterTheEnd(t *testing.T) {
 		return graph
 	}
 	output := filepath.Join(t.TempDir(), "out")
-	r := &api.SubmitRequest{Protocol: api.Protocol, Id: "job-1", Graph: large(output)}
+	r := &api.SubmitRequest{Id: "job-1", Graph: large(output)}
 	c.submit(r)
 	c.wait("job-1")
 	c.leader().master.replica.Read(func(s *state.Machine) {
@@ -104,7 +103,7 @@ func TestSubmitSpreadsThePlugin(t *testing.T) {
 	if err := leader.master.plugins.Put(t.Context(), name, int64(len(text)), strings.NewReader(text)); err != nil {
 		t.Fatal(err)
 	}
-	r := &api.SubmitRequest{Protocol: api.Protocol, Id: "job-1", Graph: twoStages(filepath.Join(t.TempDir(), "out"), 10), Plugin: name, User: strings.Repeat("u", 1000)}
+	r := &api.SubmitRequest{Id: "job-1", Graph: twoStages(filepath.Join(t.TempDir(), "out"), 10), Plugin: name, User: strings.Repeat("u", 1000)}
 	if _, err := c.client().Submit(t.Context(), r); err != nil {
 		t.Fatal(err)
 	}

@@ -25,5 +25,5 @@ func (l *leader) checkIncarnation(ctx context.Context, hello *api.Hello) error {
 	if confirmed, err := l.confirmedLeader(ctx); err != nil || confirmed != l { // a successor may have registered it
 		return l.notLeader()
 	}
-	return fault.WithClass(fault.Permanent, fmt.Errorf("worker %.100q: %w: it rejoins by itself or, before version 1.8, when it is restarted", hello.GetId(), api.ErrNewMasters))
+	return fault.WithClass(fault.Permanent, fmt.Errorf("worker %.100q: %w: it rejoins by itself", hello.GetId(), api.ErrNewMasters))
 }

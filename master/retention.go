@@ -141,6 +141,6 @@ func (m *Master) collectUploads() {
 	var wanted map[string]bool
 	m.replica.Read(func(s *state.Machine) { wanted = s.Plugins() })
 	m.dropUploads(math.MaxInt64, func(u plugins.Stored) bool { return !wanted[u.Name] && time.Since(u.Used) >= collectGrace })
-	m.builds.forget(wanted)
+	m.platforms.forget(wanted)
 	m.retention.forget()
 }

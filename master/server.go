@@ -271,12 +271,12 @@ func (s *clusterServer) Status(ctx context.Context, r *api.StatusRequest) (*api.
 	if known, _ := s.replica.Leader(); err == nil || known.ID != s.config.ID {
 		leader = known
 	}
-	reply := &api.StatusReply{Cluster: s.config.Cluster, Version: s.config.Version, Leader: leader.Address, Leads: l != nil, Forwards: true}
+	reply := &api.StatusReply{Cluster: s.config.Cluster, Version: s.config.Version, Leader: leader.Address, Leads: l != nil}
 	for _, m := range s.replica.Servers() {
 		reply.Masters = append(reply.Masters, &api.Master{Id: m.ID, Address: m.Address, Leader: m.ID == leader.ID})
 	}
 	if r.GetPlatforms() && l != nil {
-		return reply, l.do(ctx, func() { reply.Platforms = l.builds.platforms(l.lead.Workers(time.Now())) })
+		return reply, l.do(ctx, func() { reply.Platforms = l.lead.Platforms() })
 	}
 	if r.GetMasters() || api.Caller(ctx).Role == trust.Worker {
 		return reply, nil

@@ -154,7 +154,7 @@ func TestDiskFilledByOthers(t *testing.T) {
 	disktest.Fill(t, m.config.Dir)
 	_, err = c.upload("files", mib)
 	wantRefusal(t, err)
-	if _, err := c.client().Submit(t.Context(), &api.SubmitRequest{Protocol: api.Protocol, Id: "job", Graph: twoStages(filepath.Join(t.TempDir(), "out"), 1), Plugin: plugin}); err != nil {
+	if _, err := c.client().Submit(t.Context(), &api.SubmitRequest{Id: "job", Graph: twoStages(filepath.Join(t.TempDir(), "out"), 1), Plugin: plugin}); err != nil {
 		t.Fatal(err)
 	}
 	if j := c.wait("job"); j.GetState() != "succeeded" {
@@ -168,7 +168,7 @@ func TestDiskFilledByOthers(t *testing.T) {
 	c.wait("job")
 }
 
-// TestStartWithoutReserve starts on a full disk as earlier versions have left it: the log lacks the space for its next file. Only the log knows
+// TestStartWithoutReserve starts on a full disk whose reserve is gone: the log lacks the space for its next file. Only the log knows
 // which uploads may go.
 func TestStartWithoutReserve(t *testing.T) {
 	if !disktest.OwnMountsInParallel(t) {
@@ -199,7 +199,7 @@ func TestStartWithoutReserve(t *testing.T) {
 	if !m.has(running) || m.has(ended) {
 		t.Errorf("the master has the files of the running job: %t, and of the ended one: %t", m.has(running), m.has(ended))
 	}
-	if _, err := c.client().Submit(t.Context(), &api.SubmitRequest{Protocol: api.Protocol, Id: "new", Graph: twoStages(t.TempDir(), 1)}); err == nil || !strings.Contains(err.Error(), "takes no jobs") {
+	if _, err := c.client().Submit(t.Context(), &api.SubmitRequest{Id: "new", Graph: twoStages(t.TempDir(), 1)}); err == nil || !strings.Contains(err.Error(), "takes no jobs") {
 		t.Errorf("a new job without space for the log's next file: %v", err)
 	}
 }

@@ -73,8 +73,6 @@ func fetchStack(ctx context.Context, client *http.Client, address, job, attempt 
 	switch {
 	case err != nil:
 		return "", fmt.Errorf("read its answer: %w", err)
-	case response.StatusCode == http.StatusNotFound:
-		return "", errors.New("it runs a version of Fletch before 1.8, which shows no stacks: upgrade it")
 	case response.StatusCode != http.StatusOK:
 		return "", fmt.Errorf("%.300s", strings.TrimSpace(string(text)))
 	}

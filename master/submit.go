@@ -23,9 +23,6 @@ import (
 // Submit adds a job, once a worker has listed its inputs. A client that got no answer sends the same request again. That succeeds if the job is
 // known, whatever has happened to the job, its inputs and its outputs meanwhile.
 func (s *clusterServer) Submit(ctx context.Context, r *api.SubmitRequest) (*api.SubmitReply, error) {
-	if err := checkProtocol(r.GetProtocol()); err != nil { // first, because the graph depends on the protocol
-		return nil, err
-	}
 	graph, err := graphOf(r.GetGraph())
 	if err != nil {
 		return nil, err
@@ -41,18 +38,6 @@ func (s *clusterServer) Submit(ctx context.Context, r *api.SubmitRequest) (*api.
 		}
 	}
 	return reply, err
-}
-
-// checkProtocol returns an error unless a job's program has this master's protocol.
-func checkProtocol(protocol uint32) error {
-	switch {
-	case protocol < api.Protocol:
-		return api.ErrOldProgram
-	case protocol > api.Protocol:
-		return fault.WithClass(fault.Permanent,
-			errors.New("this fletch is newer than the cluster's masters: upgrade them first"))
-	}
-	return nil
 }
 
 // submit checks a request, replicates the job's files, and adds the job. It fails if the job's ID is taken.
@@ -93,7 +78,7 @@ func (l *leader) submission(ctx context.Context, r *api.SubmitRequest, graph *pl
 		Graph:    graph,
 		Args:     r.GetArgs(),
 		User:     userOf(ctx, r.GetUser()),
-		Code:     state.Code{Plugin: r.GetPlugin(), Program: r.GetProgram(), Protocol: r.GetProtocol()},
+		Code:     state.Code{Plugin: r.GetPlugin(), Program: r.GetProgram(), Protocol: api.Protocol},
 		Settings: settingsOf(r.GetSettings()),
 		Unlisted: true,
 	}
@@ -111,7 +96,7 @@ func (l *leader) submission(ctx context.Context, r *api.SubmitRequest, graph *pl
 		err = l.ensureOnQuorum(ctx, c.Code.Program)
 	}
 	if path, here := l.plugins.Path(c.Code.Plugin); here {
-		l.builds.read(c.Code.Plugin, path)
+		l.platforms.read(c.Code.Plugin, path)
 	}
 	return c, err
 }

@@ -73,9 +73,8 @@ func (h *usageHistory) record(now time.Time, hello *api.Hello, beat *api.Heartbe
 		h.workers[hello.GetId()] = w
 	}
 	w.cores, w.memoryBytes, w.heard, w.resident = u.GetCores(), hello.GetMemoryBytes(), now, max(w.resident, beat.GetResidentBytes())
-	if u != nil {
-		w.add(reading{now.UnixMilli(), time.Duration(u.GetUptimeNanos()), time.Duration(u.GetCpuNanos()), u.GetReceivedBytes(), u.GetSentBytes(), w.resident})
-	}
+	uptime, cpu := time.Duration(u.GetUptimeNanos()), time.Duration(u.GetCpuNanos())
+	w.add(reading{now.UnixMilli(), uptime, cpu, u.GetReceivedBytes(), u.GetSentBytes(), w.resident})
 }
 
 func (h *usageHistory) pruneLocked(now time.Time) {

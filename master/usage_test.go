@@ -20,7 +20,7 @@ func steady(seconds, resident int64) *api.Heartbeat {
 func TestUsage(t *testing.T) {
 	var h usageHistory
 	at, hello := func(second int64) time.Time { return time.Unix(second, 0).UTC() }, &api.Hello{Id: "w1"}
-	h.record(at(0), &api.Hello{Id: "w2"}, &api.Heartbeat{}) // of version 1.7
+	h.record(at(0), &api.Hello{Id: "w2"}, &api.Heartbeat{})
 	h.record(at(0), hello, steady(10, 1))
 	h.record(at(1), hello, steady(11, 9))
 	h.record(at(2), hello, steady(12, 2))

@@ -2,6 +2,7 @@ package master
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"net/http"
@@ -15,6 +16,7 @@ import (
 
 	"fletch/api"
 	"fletch/internal/auth/trust"
+	"fletch/plugins"
 	"fletch/test/fakeworker"
 	"fletch/test/harness"
 )
@@ -75,7 +77,7 @@ func (c *team) mustPut(user, name string, size int) string {
 // add submits a job that claims to be root's. It waits for ever, as there are no workers.
 func (c *team) add(user, id, plugin, program string) error {
 	graph := twoStages(filepath.Join("/nowhere", id), 1)
-	_, err := c.as(user).Submit(c.t.Context(), &api.SubmitRequest{Protocol: api.Protocol, Id: id, Graph: graph, Plugin: plugin, Program: program, User: "root"})
+	_, err := c.as(user).Submit(c.t.Context(), &api.SubmitRequest{Id: id, Graph: graph, Plugin: plugin, Program: program, User: "root"})
 	return err
 }
 
@@ -226,15 +228,18 @@ func TestUsersInJSON(t *testing.T) {
 	}
 }
 
-// TestStatusHidesJobs has a worker that is too old for ann's job.
+// TestStatusHidesJobs has a worker of another platform than ann's job.
 func TestStatusHidesJobs(t *testing.T) {
 	t.Parallel()
 	c := newTeam(t, 1)
-	_, err := c.as("ann").Submit(t.Context(), &api.SubmitRequest{
-		Id: "takeover", Graph: twoStages("/nowhere", 1), Plugin: c.mustPut("ann", "plugin", 10), Protocol: api.Protocol,
-	})
+	manifest, err := (&plugins.Manifest{Static: "plan9/arm", Size: 1000}).Append(nil)
 	harness.Must(t, err)
-	c.worker(&fakeworker.Worker{ID: "w1", Slots: 1, Protocol: api.Protocol - 1, Credentials: c.credentials(trust.Worker, "w1")})
+	sum := fmt.Sprintf("%x", sha256.Sum256(manifest))
+	harness.Must(t, api.Upload(t.Context(), c.as("ann").PutPlugin, func(send func(*api.PluginChunk) error) error {
+		return api.SendPlugin(sum, int64(len(manifest)), bytes.NewReader(manifest), send)
+	}))
+	harness.Must(t, c.add("ann", "takeover", sum, ""))
+	c.worker(&fakeworker.Worker{ID: "w1", Slots: 1, Credentials: c.credentials(trust.Worker, "w1")})
 	sees := func(user string) bool {
 		status, err := c.as(user).Status(t.Context(), &api.StatusRequest{})
 		harness.Must(t, err)

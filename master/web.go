@@ -176,7 +176,7 @@ func (s *web) forward(w http.ResponseWriter, r *http.Request, who trust.Identity
 			p.Out.Header.Set(forwarded, s.config.ID)
 			p.Out.Header.Del("Origin")                                           // it has this master's address, and was checked
 			if r.Header.Get("Authorization") == "" && who.Role != trust.Anyone { // only this connection proves who it is
-				p.Out.Header.Set("Authorization", "Bearer "+s.config.Credentials.ForwardedKey(who, time.Now().Add(forwardedKeyTTL)))
+				p.Out.Header.Set("Authorization", "Bearer "+s.config.Credentials.PageKey(who, time.Now().Add(forwardedKeyTTL)))
 			}
 		},
 		Transport: transport, FlushInterval: -1,

@@ -35,8 +35,8 @@ func (m *Mismatch) Error() string {
 	return text.String()
 }
 
-// differences lists the reasons why a program can't open a plugin. name is the program's name in the text.
-func differences(m *Manifest, info *buildinfo.BuildInfo, this *Build, sources map[string]string, name string) []string {
+// differences lists the reasons why this program can't open a plugin.
+func differences(m *Manifest, info *buildinfo.BuildInfo, this *Build, sources map[string]string) []string {
 	plugin := buildOf(info)
 	if mode := setting(info, "-buildmode"); mode != "plugin" {
 		return []string{fmt.Sprintf("it was built with -buildmode=%s instead of -buildmode=plugin", mode)}
@@ -44,7 +44,7 @@ func differences(m *Manifest, info *buildinfo.BuildInfo, this *Build, sources ma
 	var lines []string
 	differ := func(what, plugins, ours string) {
 		if plugins != ours {
-			lines = append(lines, fmt.Sprintf("%s: the plugin has %s, %s %s", what, orNone(plugins), name, orNone(ours)))
+			lines = append(lines, fmt.Sprintf("%s: the plugin has %s, this fletch %s", what, orNone(plugins), orNone(ours)))
 		}
 	}
 	differ("Go version", plugin.Go, this.Go)
@@ -60,11 +60,11 @@ func differences(m *Manifest, info *buildinfo.BuildInfo, this *Build, sources ma
 			differ("module "+path, plugin.Modules[path], ours)
 		}
 	}
-	return append(lines, changed(m.Sources, sources, name)...)
+	return append(lines, changed(m.Sources, sources)...)
 }
 
 // changed names the shared packages whose sources differ.
-func changed(plugin, ours map[string]string, name string) []string {
+func changed(plugin, ours map[string]string) []string {
 	var names []string
 	for _, path := range slices.Sorted(maps.Keys(plugin)) {
 		if plugin[path] != ours[path] {
@@ -74,7 +74,7 @@ func changed(plugin, ours map[string]string, name string) []string {
 	if len(names) == 0 {
 		return nil
 	}
-	return []string{"the sources of " + strings.Join(names, ", ") + " differ from those that " + name + " was built from"}
+	return []string{"the sources of " + strings.Join(names, ", ") + " differ from those that this fletch was built from"}
 }
 
 func setting(info *buildinfo.BuildInfo, key string) string {

@@ -25,7 +25,7 @@ func TestPacked(t *testing.T) {
 	if _, err := preflight(path, sumOf(packed.Bytes()), this, sources, false); err != nil {
 		t.Errorf("the file is no plugin: %v", err)
 	}
-	if _, err := ReadNeeds(path); err != nil {
+	if _, err := ReadPlatform(path); err != nil {
 		t.Error(err)
 	}
 	p, err := OpenPacked(path)

@@ -146,7 +146,7 @@ func inspect(f io.ReaderAt, info os.FileInfo, wantSHA256 string, this *Build, so
 	if err != nil {
 		return nil, mismatchf("it does not say how it was built: %v", err)
 	}
-	if lines := differences(m, build, this, sources, "this fletch"); len(lines) > 0 {
+	if lines := differences(m, build, this, sources); len(lines) > 0 {
 		return nil, &Mismatch{Differences: lines}
 	}
 	return m, nil

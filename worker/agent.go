@@ -179,8 +179,9 @@ func (a *agent) hello() *api.Hello {
 	h := &api.Hello{
 		Id: a.ID(), Incarnation: a.incarnation, Cluster: cmp.Or(a.dir.identity.Cluster, a.config.Cluster), Address: a.address, Version: a.config.Version,
 		Pid: pid, Slots: int32(a.config.Slots), MemoryBytes: a.config.MemoryBytes, Epoch: a.epoch,
-		Leaving: a.leaving.begun(), Build: plugins.ThisProgram(), Protocol: api.Protocol, Confined: a.hidden != nil, Unconfined: a.unconfinedReason, Limited: a.groups != nil,
-		UnconfinedSecrets: a.config.UnconfinedSecrets, Mounts: mountNamespace(), Landlock: uint32(a.landlock), Probes: true,
+		Leaving: a.leaving.begun(), Build: plugins.BuildID(), Platform: plugins.ThisPlatform,
+		Confined: a.hidden != nil, Unconfined: a.unconfinedReason, Limited: a.groups != nil,
+		UnconfinedSecrets: a.config.UnconfinedSecrets, Mounts: mountNamespace(), Landlock: uint32(a.landlock),
 		Labels: a.config.Labels, Dedicated: a.config.Dedicated,
 	}
 	h.Running = append(slices.Collect(maps.Keys(a.attempts)), a.outcomes.names(a.epoch)...)
@@ -208,7 +209,7 @@ func (a *agent) welcome(m *api.Welcome) error {
 	a.staged, a.staging = a.staging, map[string][]string{} // jobs may have ended meanwhile, and the leader names the others next
 	a.outcomes.resendAll()
 	a.copied, a.probed = nil, nil // the leader orders again what it still wants
-	a.restartRates(m)
+	a.restartRates()
 	return nil
 }
 

@@ -161,7 +161,6 @@ func (a *agent) ended(c *child, m *api.AttemptEnded) {
 	if m.GetError() != nil {
 		m.Error.Disk = api.Error_UNRELATED // only the agent may excuse a failure, or blame the worker
 	}
-	a.bill(c, m)
 	if len(t.job.attempts) == 1 {
 		a.measure(c)
 	}

@@ -29,10 +29,9 @@ type child struct {
 	out          *queue.Queue[*api.AgentMessage]
 	printed      printed
 	process      process
-	hello        *api.ExecutorHello // set before connected is closed
-	connected    chan struct{}      // closed after its Hello
-	hungUp       chan struct{}      // closed when its stream has ended
-	ending       chan struct{}      // closed by end
+	connected    chan struct{} // closed after its Hello
+	hungUp       chan struct{} // closed when its stream has ended
+	ending       chan struct{} // closed by end
 	endOnce      sync.Once
 	outputs      atomic.Pointer[jobOutputs] // of its job; nil for a spare
 	profile      atomic.Pointer[jobLog]     // where its CPU profile goes; nil unless one is expected

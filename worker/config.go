@@ -68,8 +68,7 @@ type Config struct {
 	// Log receives what the agent does. Default: nothing is logged.
 	Log *slog.Logger
 
-	// check finds out whether this program can open a plugin. If fetched is true, the file's SHA-256 was just verified.
-	// Default: checkPlugin.
+	// check verifies a stored file. Default: checkFile.
 	check func(path, sha256 string, fetched bool) error
 	// remove deletes what a dead executor has left. Default: os.RemoveAll.
 	remove func(path string) error
@@ -169,7 +168,7 @@ func (c Config) withDefaults() (Config, error) {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
 	if c.check == nil {
-		c.check = checkPlugin
+		c.check = checkFile
 	}
 	if c.remove == nil {
 		c.remove = os.RemoveAll

@@ -88,10 +88,6 @@ func (s *executorServer) Connect(stream grpc.BidiStreamingServer[api.ExecutorMes
 	if m.GetHello() == nil {
 		return errors.New("the first message must be a Hello")
 	}
-	if m.GetHello().GetProtocol() > api.Protocol {
-		return errors.New("this worker does not understand the program: upgrade the worker") // the program prints it
-	}
-	s.child.hello = m.GetHello()
 	close(s.child.connected)
 	ctx, cancel := context.WithCancel(stream.Context())
 	s.receivers.Go(func() {

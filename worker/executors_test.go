@@ -92,7 +92,7 @@ func TestExecutorStartsSlowly(t *testing.T) {
 		}
 		stream, err := api.NewExecutorsClient(conn).Connect(t.Context())
 		if err == nil {
-			err = stream.Send(&api.ExecutorMessage{Message: &api.ExecutorMessage_Hello{Hello: &api.ExecutorHello{Protocol: api.Protocol}}})
+			err = stream.Send(&api.ExecutorMessage{Message: &api.ExecutorMessage_Hello{Hello: &api.ExecutorHello{}}})
 		}
 		synctest.Wait()
 		if !s.child.hasConnected() {

@@ -41,7 +41,7 @@ type fakeExecutor struct {
 	load    *api.Load
 	deaf    atomic.Bool // it does not end when it is told to
 	asked   atomic.Bool // it has sent RateRequests
-	refused atomic.Bool // it got RateGrants before that, as an older program must not
+	refused atomic.Bool // it got RateGrants before that
 	// inherited stay open because a test looks at them: the garbage collector closes files that nothing refers to.
 	inherited [2]*os.File
 }

@@ -16,7 +16,6 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
-	"fletch/fault"
 	"fletch/plugins"
 )
 
@@ -45,7 +44,7 @@ func (a *agent) fetch(ctx context.Context, f file) error {
 			return fmt.Errorf("file %.12s disappeared after it was stored", f.sha256)
 		}
 	}
-	err := a.check(path, f, fetched)
+	err := a.config.check(path, f.sha256, fetched)
 	if errors.Is(err, plugins.ErrDamaged) {
 		// The next attempt fetches it again.
 		a.warn("remove a damaged file", store.Collect(func(other string) bool { return other != f.sha256 }, time.Now()))
@@ -53,36 +52,21 @@ func (a *agent) fetch(ctx context.Context, f file) error {
 	if err != nil && f.archive { // the cause would show its SHA-256, with which other jobs could ask for it
 		return errors.New("this worker's copy of the job's files is damaged or can't be read")
 	}
-	if fault.ClassOf(err) == fault.Permanent { // only on this worker: another one may have another build of this program
-		err = fmt.Errorf("this worker can't open the job's plugin (if fletch was rebuilt, restart the worker): %w", err)
-		return fault.OfMachine(fault.WithClass(fault.User, err))
-	}
 	if err != nil {
 		return fmt.Errorf("this worker can't open the job's plugin: %w", err)
 	}
 	return nil
 }
 
-// check checks a file. What was just fetched has the right SHA-256.
-func (a *agent) check(path string, f file, fetched bool) error {
-	if f.opensHere {
-		return a.config.check(path, f.sha256, fetched)
-	}
+// checkFile verifies a stored file. What was just fetched has the right SHA-256.
+func checkFile(path, sha256 string, fetched bool) error {
 	if fetched {
 		return nil
 	}
 	sum, _, err := plugins.Sum(path)
-	if err == nil && sum != f.sha256 {
-		err = fmt.Errorf("%w: its SHA-256 is %s, want %s", plugins.ErrDamaged, sum, f.sha256)
+	if err == nil && sum != sha256 {
+		err = fmt.Errorf("%w: its SHA-256 is %s, want %s", plugins.ErrDamaged, sum, sha256)
 	}
-	return err
-}
-
-func checkPlugin(path, sha256 string, fetched bool) error {
-	if fetched {
-		return plugins.Fits(path)
-	}
-	_, err := plugins.Preflight(path, sha256)
 	return err
 }
 

@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"slices"
 
-	"fletch/api"
 	"fletch/internal/auth/trust"
 	"fletch/serve"
 	"fletch/shuffle/transfer"
@@ -84,7 +83,6 @@ func (a *agent) serveLogs(w http.ResponseWriter, r *http.Request) {
 	logs := a.logs
 	if r.FormValue("profile") == "1" {
 		logs = a.profiles
-		w.Header().Set(api.ProfileHeader, "1")
 	}
 	log := logs.get(r.PathValue("job"))
 	if log == nil {

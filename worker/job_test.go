@@ -1,7 +1,6 @@
 package worker
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -68,12 +67,6 @@ func TestJobDoesNotLoad(t *testing.T) {
 		{name: "mute", load: "mute hang", class: fault.User, words: []string{"did not load within 100ms"},
 			change: func(c *Config) { c.waits.load, c.waits.dump = 100*time.Millisecond, time.Millisecond }},
 		{name: "killed", load: "kill 9", class: fault.Interrupted, words: []string{"killed from outside, by signal 9"}},
-		{name: "mismatch", load: "ok", class: fault.User, words: []string{"can't open the job's plugin", "restart the worker", ": built otherwise"},
-			change: func(c *Config) {
-				c.check = func(string, string, bool) error {
-					return fault.WithClass(fault.Permanent, errors.New("built otherwise"))
-				}
-			}},
 		{name: "missing", load: "ok", plugin: fmt.Sprintf("%064d", 1), class: fault.Permanent, words: []string{"fetch plugin 000000000000", "there is no plugin"}},
 	}
 	for _, test := range tests {
@@ -89,9 +82,6 @@ func TestJobDoesNotLoad(t *testing.T) {
 			s.start("bad", "bad_1", 1)
 			for _, e := range s.ends("bad_0", "bad_1") {
 				want(t, e, test.class, test.words...)
-			}
-			if test.name == "mismatch" {
-				return
 			}
 			b.inLoop(func(a *agent) { a.config.waits.load = never })
 			s.job("good", b.plugin, "ok", "ok")

@@ -75,7 +75,7 @@ func (l *link) run(ctx context.Context) error {
 			return fmt.Errorf("master %s refuses this worker: %w", address, err)
 		case fault.ClassOf(err) == fault.Permanent && err.Error() != refusal:
 			refusal, refusedAt = err.Error(), time.Now()
-			l.agent.config.Log.Warn("a master refuses this worker, trying again", "master", address, "error", err)
+			l.refused(address, err)
 		case errors.Is(err, errSilent):
 			first.silent *= 2
 		case hasMoved: // perhaps to the same master under another name
@@ -99,7 +99,16 @@ func (l *link) connect(ctx context.Context, known string) (string, *grpc.ClientC
 			return known, conn
 		}
 	}
-	return leaderSearch{creds: config.Credentials, maxBackoff: config.waits.backoff, warn: l.warn, warnAfter: config.waits.search}.connect(ctx, l.masters.all())
+	search := leaderSearch{
+		creds: config.Credentials, maxBackoff: config.waits.backoff,
+		warn: l.warn, warnAfter: config.waits.search, refused: l.refused,
+	}
+	return search.connect(ctx, l.masters.all())
+}
+
+// refused logs a refusal. The worker keeps trying, because the masters may be about to change.
+func (l *link) refused(master string, why error) {
+	l.agent.config.Log.Warn("a master refuses this worker, trying again", "master", master, "error", why)
 }
 
 // warn logs that no leader was found.

@@ -98,6 +98,8 @@ type leaderSearch struct {
 	// long, and so on. It may be nil.
 	warn      func(answers []string)
 	warnAfter time.Duration // see warn
+	// refused is called at once when a master turns out to have another protocol. It may be nil.
+	refused func(master string, why error)
 }
 
 // find is connect for a caller that needs only the address.
@@ -135,6 +137,9 @@ func (s leaderSearch) connect(ctx context.Context, masters []string) (string, *g
 		case o := <-replies:
 			if o.err == nil {
 				return o.master, o.conn
+			}
+			if errors.Is(o.err, api.ErrProtocol) && s.refused != nil && answers[o.master] != o.err.Error() {
+				s.refused(o.master, o.err)
 			}
 			answers[o.master] = o.err.Error()
 			ask(o.leader)

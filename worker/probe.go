@@ -14,9 +14,9 @@ func (a *agent) probe(m *api.ProbeOrder) {
 		switch id, err := transfer.Identify(a.ctx, m.GetAddress(), a.access()); {
 		case err != nil:
 			answer.Error = api.Text(err.Error())
-		case id == "" && m.GetNamed():
+		case id == "":
 			answer.Error = "another service answers there"
-		case id != "" && id != m.GetWorker():
+		case id != m.GetWorker():
 			answer.Error = fmt.Sprintf("worker %.100q answers there", id)
 		}
 		a.post(func() {

@@ -19,10 +19,9 @@ func TestProbe(t *testing.T) {
 		order *api.ProbeOrder
 		want  string
 	}{
-		{&api.ProbeOrder{Worker: b.worker.ID(), Address: b.worker.Address(), Named: true}, ""},
+		{&api.ProbeOrder{Worker: b.worker.ID(), Address: b.worker.Address()}, ""},
 		{&api.ProbeOrder{Worker: "other", Address: b.worker.Address()}, b.worker.ID()},
-		{&api.ProbeOrder{Worker: "old", Address: nameless.Listener.Addr().String()}, ""},
-		{&api.ProbeOrder{Worker: "new", Address: nameless.Listener.Addr().String(), Named: true}, "another service"},
+		{&api.ProbeOrder{Worker: "nameless", Address: nameless.Listener.Addr().String()}, "another service"},
 		{&api.ProbeOrder{Worker: "closed", Address: loopback.Address()}, "refused"},
 	} {
 		got := ""

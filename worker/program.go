@@ -12,9 +12,8 @@ import (
 
 // file is one of the files that run a job: its plugin, the program that opens the plugin, or the archive of the files that it ships.
 type file struct {
-	sha256    string
-	opensHere bool // this program opens it, because the job names no other
-	archive   bool
+	sha256  string
+	archive bool
 }
 
 // storeOf returns the store for a file. Jobs can read all plugins, so archives are kept apart. It may be called from anywhere.
@@ -27,12 +26,11 @@ func (w *Worker) storeOf(f file) *plugins.Store {
 
 // files returns the files that a job needs.
 func (j *job) files() []file {
-	program := j.order.GetProgram()
 	var files []file
 	if plugin := j.order.GetPlugin(); plugin != "" {
-		files = append(files, file{sha256: plugin, opensHere: program == ""})
+		files = append(files, file{sha256: plugin})
 	}
-	if program != "" {
+	if program := j.order.GetProgram(); program != "" {
 		files = append(files, file{sha256: program})
 	}
 	if archive := j.order.GetEnvironment().GetFiles(); archive != "" {

@@ -1,17 +1,72 @@
 package worker
 
 import (
+	"context"
 	"encoding/base64"
+	"errors"
 	"fmt"
+	"log/slog"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
 	"fletch/api"
+	"fletch/test/fakebuild"
 )
+
+// The worker says at once what to do, and never registers.
+func TestMasterOfOtherProtocolIsRefused(t *testing.T) {
+	for _, build := range fakebuild.Others() {
+		log, waits := &lockedBuffer{}, testWaits()
+		waits.search = never
+		w, err := New(Config{
+			Dir: t.TempDir(), Masters: []string{build.Master(t)}, waits: waits, Unconfined: true,
+			Log: slog.New(slog.NewTextHandler(log, nil)),
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		ctx, cancel := context.WithCancel(t.Context())
+		ended := make(chan error, 1)
+		go func() { ended <- w.Run(ctx) }()
+		advice := build.Advice("use the cluster's version", "upgrade this program")
+		eventually(t, "the advice", func() bool { return strings.Contains(log.String(), advice) }, log.String)
+		cancel()
+		if err := receive(t, ended, "the worker's end"); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+func TestExecutorOfOtherProtocolIsRefused(t *testing.T) {
+	for _, build := range fakebuild.Others() {
+		socks, err := newSockets()
+		if err != nil {
+			t.Fatal(err)
+		}
+		s := newExecutorServer(newChild(t.TempDir(), "", ""), socks, &slowHost{})
+		served := make(chan error, 1)
+		go func() { served <- s.serve() }()
+		dial := func(context.Context, string) (net.Conn, error) { return net.FileConn(socks.theirs[0]) }
+		ctx, conn := build.Dial(t, "agent", grpc.WithContextDialer(dial))
+		stream, err := api.NewExecutorsClient(conn).Connect(ctx)
+		if err == nil {
+			_, err = stream.Recv()
+		}
+		if !strings.Contains(fmt.Sprint(err), build.Advice("rebuild the job", "upgrade the cluster")) {
+			t.Errorf("protocol %d: %v", build, err)
+		}
+		s.stop()
+		if err := errors.Join(receive(t, served, "the server's end"), socks.close()); err != nil {
+			t.Error(err)
+		}
+	}
+}
 
 // TestRecordedExecutor has an earlier build's executor of this protocol end attempts. The agent must pass on what it
 // says. The transcript is that of package executor.

@@ -10,13 +10,12 @@ import (
 // rates is what an agent knows about rate limits. It only relays their messages between executors and the leader: see
 // docs/format/limits.md.
 type rates struct {
-	kept   bool             // the latest leader keeps rate limits
 	pauses ratelimit.Pauses // for executors that start later
 }
 
 // childRates is the same for one executor.
 type childRates struct {
-	used    bool // it has sent RateRequests, so it understands RateGrants
+	used    bool // it has sent RateRequests, so its job makes calls, and it needs RateGrants
 	queued  int  // entries of its messages since the link's queue was last seen empty
 	dropped bool // messages from it or for it are dropped until it is asked to resend
 }
@@ -41,13 +40,7 @@ func (a *agent) requested(c *child, r ratelimit.Requests) {
 	}
 	if c.rates.dropped = c.rates.dropped || c.rates.queued > maxQueuedRates; !c.rates.dropped && r.Len() > 0 {
 		c.rates.queued += r.Len()
-		a.forwardRates(api.RateRequestsOf(c.job.order.GetJob(), r))
-	}
-}
-
-func (a *agent) forwardRates(m *api.RateRequests) {
-	if a.rates.kept {
-		a.link.rates.Put(m)
+		a.link.rates.Put(api.RateRequestsOf(c.job.order.GetJob(), r))
 	}
 }
 
@@ -72,8 +65,7 @@ func (c *child) sendRates(m *api.RateGrants) {
 }
 
 // restartRates begins anew with a leader that has just welcomed the worker, and so has none of its requests.
-func (a *agent) restartRates(m *api.Welcome) {
-	a.rates.kept = m.GetRates()
+func (a *agent) restartRates() {
 	a.link.rates.Take()
 	for c := range a.children {
 		a.askToResend(c)
@@ -98,6 +90,6 @@ func (a *agent) askToResend(c *child) {
 // withdrawRates withdraws all requests of an executor. The leader drops those of an ended job by itself.
 func (a *agent) withdrawRates(c *child) {
 	if c.rates.used && !c.job.ended {
-		a.forwardRates(&api.RateRequests{Job: c.job.order.GetJob(), WithdrawAll: true})
+		a.link.rates.Put(&api.RateRequests{Job: c.job.order.GetJob(), WithdrawAll: true})
 	}
 }

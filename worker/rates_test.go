@@ -7,18 +7,6 @@ import (
 	"fletch/api"
 )
 
-// newRatesBench returns a worker whose leader keeps rate limits.
-func newRatesBench(t *testing.T) (*bench, *session) {
-	b := newBench(t, nil)
-	s := b.master.connected()
-	b.master.set(func(m *fakeMaster) {
-		m.welcome = welcomeOf(2, 1)
-		m.welcome.Rates = true
-	})
-	s.cut()
-	return b, b.master.connected()
-}
-
 func (s *session) grant(m *api.RateGrants) {
 	s.t.Helper()
 	s.send(&api.MasterMessage{Message: &api.MasterMessage_Rates{Rates: m}})
@@ -26,10 +14,11 @@ func (s *session) grant(m *api.RateGrants) {
 
 // TestRates follows an executor's requests through a change of leader, to its death.
 func TestRates(t *testing.T) {
-	b, s := newRatesBench(t)
-	s.job("old", b.plugin, "ok", "ok") // its executor would refuse any RateGrants
-	s.start("old", "old_0", 0)
-	succeeded(t, s.end("old_0"))
+	b := newBench(t, nil)
+	s := b.master.connected()
+	s.job("plain", b.plugin, "ok", "ok") // it makes no calls, so it must get no RateGrants
+	s.start("plain", "plain_0", 0)
+	succeeded(t, s.end("plain_0"))
 	s.grant(&api.RateGrants{Pauses: []*api.RatePause{{Bucket: 7, ForNanos: int64(time.Hour)}}})
 
 	s.job("words", b.plugin, "ok", "ask 5", "exit 3")
@@ -49,27 +38,14 @@ func TestRates(t *testing.T) {
 	if m := receive(t, s.rates, "the withdrawal"); m.Job != "words" || !m.WithdrawAll {
 		t.Errorf("the leader gets %v", m)
 	}
-	s.job("old", b.plugin, "ok", "ok")
-	s.start("old", "old_1", 0)
-	succeeded(t, s.end("old_1"))
-}
-
-// TestRatesOfOlderLeader checks that a leader gets no message that it would refuse.
-func TestRatesOfOlderLeader(t *testing.T) {
-	b := newBench(t, nil)
-	s := b.master.connected()
-	s.job("words", b.plugin, "ok", "ask 5", "ok")
-	s.start("words", "words_0", 0)
-	succeeded(t, s.end("words_0"))
-	s.start("words", "words_1", 1)
-	if succeeded(t, s.end("words_1")); len(s.rates) > 0 {
-		t.Errorf("the leader gets %v", <-s.rates)
-	}
+	s.job("plain", b.plugin, "ok", "ok")
+	s.start("plain", "plain_1", 0)
+	succeeded(t, s.end("plain_1"))
 }
 
 // TestRatesAreCapped has a leader, then an executor, that reads nothing for a while. What waits is capped, and the executor starts over.
 func TestRatesAreCapped(t *testing.T) {
-	a := &agent{rates: rates{kept: true}, Worker: &Worker{}}
+	a := &agent{Worker: &Worker{}}
 	a.link = newLink(a)
 	c := newChild("", "", "")
 	c.job, a.children = &job{order: &api.JobOrder{Job: "words"}}, map[*child]bool{c: true}

@@ -20,7 +20,7 @@ func (l *link) rejoin(master string) {
 var errEarlierTerm = errors.New("it leads an earlier term")
 
 // refuseEarlierTerm handles a leader whose term is over. A deposed leader soon steps down. If it does not, the masters' directories were rolled
-// back, or masters before version 1.8 were rebuilt. Starting over is safe either way, because only a real leader can register a new incarnation.
+// back. Starting over is safe either way, because only a real leader can register a new incarnation.
 func (l *link) refuseEarlierTerm(master string, why error) {
 	config := &l.agent.config
 	if l.behind.IsZero() {

@@ -22,10 +22,7 @@ type stackRequest struct {
 	text  string
 }
 
-var (
-	errNoStack   = errors.New("the attempt has not begun yet, or has just ended")
-	errOldEngine = errors.New("the job was built with a version of Fletch before 1.8, which shows no stacks: build it again")
-)
+var errNoStack = errors.New("the attempt has not begun yet, or has just ended")
 
 // serveStack sends the stack of a running attempt as text, or the reason why there is none with the status 409.
 func (a *agent) serveStack(w http.ResponseWriter, r *http.Request) {
@@ -70,9 +67,6 @@ func (a *agent) requestStack(job, name string) (*stackRequest, error) {
 		return nil, errNoStack
 	}
 	c := t.job.child
-	if !c.hello.GetStacks() {
-		return nil, errOldEngine
-	}
 	if c.stacks[name] == nil {
 		c.stacks[name] = &stackRequest{child: c, done: make(chan struct{})}
 		c.send(&api.AgentMessage{Message: &api.AgentMessage_Stack{Stack: &api.StackRequest{Attempt: name}}})

@@ -9,17 +9,14 @@ import (
 	"fletch/internal/auth/mask"
 )
 
-// TestNoStack has an executor that would exit if it were asked for a stack, as those before version 1.8 do.
 func TestNoStack(t *testing.T) {
 	b := newBench(t, nil)
 	s := b.master.connected()
 	s.job("words", b.plugin, "ok", "wait")
 	s.start("words", "words_0", 0)
 	s.running("words_0")
-	for path, want := range map[string]error{
-		"words/stack?attempt=words_0": errOldEngine, "words/stack?attempt=words_1": errNoStack, "other/stack?attempt=words_0": errNoStack,
-	} {
-		if status, text := b.get("/v1/jobs/" + path); status != http.StatusConflict || text != want.Error()+"\n" {
+	for _, path := range []string{"words/stack?attempt=words_1", "other/stack?attempt=words_0"} {
+		if status, text := b.get("/v1/jobs/" + path); status != http.StatusConflict || text != errNoStack.Error()+"\n" {
 			t.Errorf("%s: %d %s", path, status, text)
 		}
 	}

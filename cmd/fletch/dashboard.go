@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"net/url"
 	"time"
 
@@ -24,7 +23,7 @@ func dashboardCommand() *cli.Command {
 that is required to open the page. The page has your permissions. The masters serve the same page at
 https://HOST:PORT, for browsers that trust their certificates.`,
 	}, func(ctx context.Context, c *cli.Context, cluster *client.Client) error {
-		if err := checkDashboard(ctx, cluster); err != nil { // fail here, not in the browser
+		if _, err := cluster.Status(ctx); err != nil { // fail here, not in the browser
 			return err
 		}
 		g, err := gateway.New(cmp.Or(listen, "127.0.0.1:0"), cluster)
@@ -37,22 +36,6 @@ https://HOST:PORT, for browsers that trust their certificates.`,
 	}, config.Section{Settings: []config.Setting{
 		{Name: "listen", Usage: "serve on `HOST:PORT` of this machine (default: a free port of 127.0.0.1)", Value: config.Address(&listen), FlagOnly: true},
 	}})
-}
-
-// checkDashboard returns an error unless the masters serve the dashboard.
-func checkDashboard(ctx context.Context, cluster *client.Client) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://master/", http.NoBody)
-	if err != nil {
-		return err
-	}
-	response, err := cluster.RoundTrip(request)
-	if err != nil {
-		return err
-	}
-	if response.StatusCode == http.StatusNotFound {
-		err = errors.New("the cluster's masters run a fletch before version 1.5, which has no dashboard: upgrade them first")
-	}
-	return errors.Join(err, response.Body.Close())
 }
 
 // dashboardURL returns the URL that opens the dashboard. The browser does not send what follows the #.

@@ -61,7 +61,6 @@ func printJobs(c *cli.Context, jobs []client.Job) error {
 		})
 	}
 	titles := "JOB STATE TIME SUBMITTED USER"
-	// Without named runs, scripts get the columns of version 1.9.
 	if slices.ContainsFunc(jobs, func(j client.Job) bool { return render.RunTitle(&j.Job) != "" }) {
 		titles += " RUN"
 	}

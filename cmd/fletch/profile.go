@@ -51,7 +51,7 @@ func watchProfile(path string, stderr io.Writer) (check func()) {
 	return func() {
 		now, err := os.Stat(path)
 		if err != nil || now.Mode().IsRegular() && (now.Size() == 0 || missing == nil && now.ModTime().Equal(before.ModTime())) {
-			fmt.Fprintln(stderr, "warning: no profile was written: the job has run nothing, has crashed, or was built with a fletch before version 1.8")
+			fmt.Fprintln(stderr, "warning: no profile was written: the job has run nothing, or has crashed")
 		}
 	}
 }
@@ -69,7 +69,7 @@ func saveProfile(ctx context.Context, cluster *client.Client, id, path string, s
 	}
 	merged := mergeProfiles(workers, warn)
 	if merged == nil {
-		warn("no profile was written: the cluster has none of this job (masters, workers and the job's program need version 1.8)")
+		warn("no profile was written: the cluster has none of this job")
 		return
 	}
 	var b bytes.Buffer
@@ -95,7 +95,7 @@ func mergeProfiles(workers map[string]client.Profiles, warn func(format string, 
 		}
 		if w.Problem != "" || w.Executors > 0 {
 			warn("the profile lacks samples of worker %s: %s", id,
-				cmp.Or(w.Problem, "an executor has crashed, was killed, had too large a profile, or runs a program before version 1.8"))
+				cmp.Or(w.Problem, "an executor has crashed, was killed, or had too large a profile"))
 		}
 	}
 	return merged

@@ -138,7 +138,7 @@ func runWithReport(c *cli.Context, config launch.Config) (code int, err error) {
 	defer f.Close()
 	if info, unknown := f.Stat(); unknown == nil && (info.Size() == 0 || info.ModTime().Equal(old)) {
 		if err == nil && code == local.ExitDone {
-			err = errors.New("there is no report: the job has run nothing, or was built with a fletch before version 1.5")
+			err = errors.New("there is no report: the job has run nothing")
 		}
 		return code, err // it did not start
 	}

@@ -92,9 +92,8 @@ func secretRotateCommand() *cli.Command {
 		Description: `Each call performs one step. After each, copy FILE to all machines that have it, and give the other
 workers a new credential (fletch secret worker). The processes reload their files within two
 seconds. The cluster keeps working throughout. After the third step, commands reject tokens created
-before the second, and jobs that were built before version 1.8 and started before the first step
-fail. So before the third step, create new tokens with FILE as --secret, and wait for those jobs.
-After it, revoke all other tokens.`,
+before the second. So before the third step, create new tokens with FILE as --secret. After it,
+revoke all other tokens.`,
 	}, func(c *cli.Context) error {
 		path := c.Args().First()
 		secret, err := trust.Read(path)

@@ -159,7 +159,7 @@ func (s *submitter) uploadCommand(ctx context.Context, stderr io.Writer, cluster
 		Waiting:     s.Waiting,
 		Warn:        func(warnings ...string) { s.viewer.warn(stderr, warnings) },
 		Add: func(id string, job upload.Job) error {
-			s.ID, s.Graph, s.Plugin, s.Program, s.Protocol = id, job.Graph, job.Plugin, job.Program, job.Protocol
+			s.ID, s.Graph, s.Plugin, s.Program = id, job.Graph, job.Plugin, job.Program
 			warnings, err := cluster.Submit(ctx, s.Submission)
 			s.viewer.warn(stderr, warnings)
 			return err

@@ -33,7 +33,7 @@ func versionCommand() *cli.Command {
 			}
 			v := thisVersion()
 			if c.Bool("json") {
-				v.Build = plugins.BuildID(plugins.ThisProgram()) // only here, because it takes time
+				v.Build = plugins.BuildID() // only here, because it takes time
 				return printJSON(c.App.Writer, v)
 			}
 			_, err := fmt.Fprintln(c.App.Writer, v)

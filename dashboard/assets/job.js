@@ -32,7 +32,7 @@ export class JobView {
     this.stage = null; // that the user has chosen
     this.pointed = null; // the attempt under the pointer
     this.actions = []; // buttons
-    this.advice = null; // null if it is unknown: a leader before version 1.8 gives none
+    this.advice = null; // null until it is known
     this.wallTime = null; // the parts of the job's time, if they are known
     this.kinds = []; // the cluster's demand for workers
     this.workers = ''; // what the user searches for in the timeline

@@ -91,8 +91,8 @@ function cancel(id) {
   if (window.confirm(`Cancel job ${id}? It publishes no output.`)) attempt(() => request(`jobs/${encodeURIComponent(id)}/cancel`, { method: 'POST' }));
 }
 
-// demand returns the demand for each kind of worker. A leader before version 1.9 knows no kinds.
-const demand = async (signal) => (await ifFound(json('demand', { signal })))?.kinds ?? [];
+// demand returns the demand for each kind of worker.
+const demand = async (signal) => (await json('demand', { signal })).kinds ?? [];
 
 function jobs(signal, user) {
   const view = new JobsView(() => show('Jobs', view.render()), cancel, user);
@@ -107,7 +107,7 @@ function jobs(signal, user) {
     if (performance.now() >= due) lookAtCluster();
     const { jobs: latest, older, total } = await json(view.wantsAll() ? 'jobs?limit=2000' : 'jobs', { signal });
     const rank = (j) => (j.holdings?.slots > 0 ? 0 : { running: 1, waiting: 2 }[j.state] ?? 3);
-    const all = [...latest, ...older ?? []].map((j) => ({ ...j, state: shownState(j) })); // a leader of an earlier version has no older ones
+    const all = [...latest, ...older ?? []].map((j) => ({ ...j, state: shownState(j) }));
     Object.assign(view, { jobs: all.sort((a, b) => rank(a) - rank(b)), total });
     view.redraw();
   });
@@ -191,7 +191,7 @@ function clusterPage(signal) {
   redraw();
   let due = 0;
   every(signal, async () => {
-    const [status, kinds, usage] = await Promise.all([json('cluster', { signal }), demand(signal), performance.now() >= due && ifFound(json('cluster/usage', { signal }))]);
+    const [status, kinds, usage] = await Promise.all([json('cluster', { signal }), demand(signal), performance.now() >= due && json('cluster/usage', { signal })]);
     if (usage) {
       view.usage = usageOf(usage);
       due = performance.now() + Math.min(1500 + 100 * view.usage.size, 15000); // the answer grows with the workers

@@ -12,7 +12,7 @@ export const shownState = (job) => (job.waits && job.holdings?.slots === 0 ? 'wa
 
 export const userLink = (name) => h('a', { href: `#/users/${encodeURIComponent(name)}` }, name);
 
-// usersOf returns the users of a cluster, the largest first. A leader before version 1.9 lists none.
+// usersOf returns the users of a cluster, the largest first.
 export const usersOf = (status) => (status?.users ?? []).filter((u) => u.name !== '*').sort((a, b) => b.holdings.slots - a.holdings.slots || b.waiting_jobs - a.waiting_jobs || naturally(a.name, b.name));
 
 // usersTable shows some users and the whole cluster. All bars of a column have the cluster's scale.

@@ -24,8 +24,8 @@ func hasStarted(s *report.Stage) bool { return s.Attempts > 0 || s.Running > 0 |
 
 func hasEnded(s *report.Stage) bool { return s.Tasks > 0 && s.Completed >= s.Tasks }
 
-// doneShare returns the finished share of a stage. It is 1 only if the stage has ended. Masters before 1.9 send no Progress. The number of
-// finished tasks then counts if it is ahead of the bytes read, or if their total is unknown.
+// doneShare returns the finished share of a stage. It is 1 only if the stage has ended. Without Progress, the number of
+// finished tasks counts if it is ahead of the bytes read, or if their total is unknown.
 func doneShare(s *report.Stage) float64 {
 	if hasEnded(s) {
 		return 1

@@ -79,7 +79,7 @@ func TestDeadlineOfBlockedCommit(t *testing.T) {
 func TestBlockedBeginWaits(t *testing.T) {
 	w := newWorld(t)
 	one := w.workers(at(api.Step_BEGIN, rollsBack("locked", api.StepResult_NO, 0)))[0]
-	w.offer(connectors(), true)
+	w.offer(connectors())
 	w.pass(10 * time.Minute)
 	one.answer = performed
 	w.pass(5 * time.Second)

@@ -172,7 +172,7 @@ func (l *Coordinator) connect(now time.Time, c *Connection) {
 func (l *Coordinator) welcome(c *Connection) {
 	c.send(&api.MasterMessage{Message: &api.MasterMessage_Welcome{Welcome: &api.Welcome{
 		Cluster: l.config.Cluster, Term: l.config.Term, Epoch: c.worker.epoch,
-		HeartbeatMillis: Heartbeat.Milliseconds(), SilenceMillis: silenceTimeout.Milliseconds(), Rates: true,
+		HeartbeatMillis: Heartbeat.Milliseconds(), SilenceMillis: silenceTimeout.Milliseconds(),
 	}}})
 	l.redirect(c)
 	c.send(&api.MasterMessage{Message: &api.MasterMessage_Epochs{Epochs: l.epochs}})

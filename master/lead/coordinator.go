@@ -52,10 +52,8 @@ type Config struct {
 	Ended func(outcome string)
 	// JobEnded is called at the end of each job.
 	JobEnded func(state.Status)
-	// Incompatibility returns why a worker can't open a plugin: with the worker's own program if ownProgram is true, and
-	// otherwise with the program that the job names. It returns "" if the worker can, or if that is not known. build is
-	// Hello.build. It must not block. Default: every program can open every plugin.
-	Incompatibility func(plugin, build string, ownProgram bool) string
+	// Platform returns the platform for which a plugin was built, or "" if it is not known. It must not block.
+	Platform func(plugin string) string
 	// Machine reports whether an address is a loopback address, or belongs to another machine (remote). Default: neither.
 	Machine func(address string) (loopback, remote bool)
 	// KeepLogs saves the logs of a worker that is about to leave for good. It calls then as a Host would, within seconds. It may be nil.
@@ -105,8 +103,8 @@ const TickInterval = 250 * time.Millisecond
 // New returns a Coordinator. It takes the known workers from the state, and cleans up after ended jobs that have
 // leftovers.
 func New(config Config, host Host, now time.Time) *Coordinator {
-	if config.Incompatibility == nil {
-		config.Incompatibility = func(string, string, bool) string { return "" }
+	if config.Platform == nil {
+		config.Platform = func(string) string { return "" }
 	}
 	if config.Machine == nil {
 		config.Machine = func(string) (loopback, remote bool) { return false, false }
@@ -167,7 +165,7 @@ func (l *Coordinator) Advance(now time.Time) time.Time {
 		l.sendStaging(j)
 		switch {
 		case j.actionRunning:
-		case isOutdated(s):
+		case hasOtherProtocol(s) && !s.Decided: // a decided commit goes on: some outputs may be published already
 			propose := l.beginAction(j)
 			propose(now, abort(now, s, api.ErrOldProgram))
 		case !j.heldBack && s.NextAction != state.NoAction:

@@ -106,7 +106,7 @@ func (w *worker) describe(now time.Time) *api.Worker {
 	out.Labels, out.Dedicated = w.kind.Labels, w.kind.Dedicated
 	if c := w.connection; c != nil {
 		out.Pid, out.Slots, out.Version, out.MemoryBytes = c.hello.GetPid(), c.hello.GetSlots(), c.hello.GetVersion(), c.hello.GetMemoryBytes()
-		out.Build, out.Confined, out.Unconfined = string(c.hello.GetBuild()), c.hello.GetConfined(), c.hello.GetUnconfined()
+		out.Build, out.Confined, out.Unconfined = c.hello.GetBuild(), c.hello.GetConfined(), c.hello.GetUnconfined()
 		out.Landlock, out.UnconfinedSecrets = c.hello.GetLandlock(), c.hello.GetUnconfinedSecrets()
 		out.Limited, out.ResidentBytes = c.hello.GetLimited(), c.last.GetResidentBytes()
 		out.DiskBytes, out.DiskFreeBytes = c.last.GetDiskBytes(), c.last.GetDiskFreeBytes()

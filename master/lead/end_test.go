@@ -28,7 +28,7 @@ func TestSlotIsFreeDuringTheCommit(t *testing.T) {
 // TestRecalledAttemptsAreNoFailures has small remote tasks that take long. Those that wait for a slot are stopped, and start on a new worker.
 func TestRecalledAttemptsAreNoFailures(t *testing.T) {
 	w := newWorld(t)
-	first := w.connect(&api.Hello{Id: "w1", Slots: 1, Protocol: api.Protocol})
+	first := w.connect(&api.Hello{Id: "w1", Slots: 1})
 	w.pass(lostAfter)
 	graph, remote := graphOf("a"), plan.Split{Files: []plan.FileRange{{Path: "s3://b/x", Length: 1, Size: 1, Stamp: " 1"}}, Bytes: 1}
 	graph.PlanVersion = 1

@@ -94,15 +94,25 @@ func takesSecrets(hello *api.Hello) bool { return hello.GetConfined() || hello.G
 
 // incompatibilityOf returns why a worker can't run a job's code, or "".
 func (l *Coordinator) incompatibilityOf(code state.Code, hello *api.Hello) string {
-	if isOld(hello) {
-		return "it runs an earlier fletch than the masters: upgrade the worker"
+	needs, has := l.config.Platform(code.Plugin), hello.GetPlatform()
+	if needs == "" || needs == has {
+		return ""
 	}
-	ownProgram := code.Program == ""
-	return l.config.Incompatibility(code.Plugin, string(hello.GetBuild()), ownProgram)
+	_, arch, _ := strings.Cut(has, "/")
+	return fmt.Sprintf("the job was built for %s, and this worker is for %s: build it with GOARCH=%s and --static",
+		needs, has, arch)
 }
 
-// isOld reports whether a worker has a lower protocol. It gets no tasks, steps or blocks.
-func isOld(hello *api.Hello) bool { return hello.GetProtocol() < api.Protocol }
+// Platforms returns the platforms of the connected workers, sorted and distinct.
+func (l *Coordinator) Platforms() []string {
+	platforms := map[string]bool{}
+	for _, w := range l.workers {
+		if w.connection != nil {
+			platforms[w.connection.hello.GetPlatform()] = true
+		}
+	}
+	return sorted(platforms)
+}
 
 // whyExcluded returns why a worker doesn't get a job's tasks, or "" if it may have them.
 func (l *Coordinator) whyExcluded(now time.Time, j *job, w *worker) string {
@@ -149,8 +159,7 @@ func (l *Coordinator) wasLostRecently(now time.Time, matches func(id string) boo
 func (l *Coordinator) findExclusions(now time.Time, active []*state.Job) exclusions {
 	found := exclusions{}
 	type build struct {
-		id       string
-		protocol uint32
+		platform string
 		secrets  bool
 	}
 	builds := map[build]*worker{}
@@ -158,7 +167,7 @@ func (l *Coordinator) findExclusions(now time.Time, active []*state.Job) exclusi
 	for _, w := range l.workers {
 		if w.connection != nil {
 			hello := w.connection.hello
-			builds[build{string(hello.GetBuild()), hello.GetProtocol(), takesSecrets(hello)}] = w
+			builds[build{hello.GetPlatform(), takesSecrets(hello)}] = w
 			loopback, remote := l.config.Machine(w.address)
 			anyLoopback, anyRemote = anyLoopback || loopback, anyRemote || remote
 		}

@@ -184,21 +184,17 @@ func TestRestartOfTheOnlyAbleWorker(t *testing.T) {
 	w.wantSucceeded("a")
 }
 
-// TestBuilds connects workers of two builds. Those whose program can't open the job's plugin get none of its tasks,
+// TestPlatforms connects workers of two platforms. Those that can't run the job's program get none of its tasks,
 // however many they are.
-func TestBuilds(t *testing.T) {
+func TestPlatforms(t *testing.T) {
 	w := newWorld(t)
-	w.leader.config.Incompatibility = func(_, build string, _ bool) string {
-		if build == "old" {
-			return "the plugin was built for another fletch"
-		}
-		return ""
-	}
-	var old []*peer
+	w.leader.config.Platform = func(string) string { return "linux/amd64" }
+	var others []*peer
 	for _, id := range []string{"w1", "w2", "w3"} {
-		old = append(old, w.connect(&api.Hello{Id: id, Slots: 8, Build: []byte("old")}))
+		others = append(others, w.connect(&api.Hello{Id: id, Slots: 8, Platform: "linux/arm64"}))
 	}
-	const none = "no connected worker can run it: w1, w2, w3: the plugin was built for another fletch"
+	const none = "no connected worker can run it: w1, w2, w3: the job was built for linux/amd64, " +
+		"and this worker is for linux/arm64: build it with GOARCH=arm64 and --static"
 	if why := w.leader.WhyNoneCompatible(w.now, state.Code{Plugin: "x"}, &state.Environment{}); why != none {
 		t.Errorf("a plugin that no worker can open: %q", why)
 	}
@@ -207,49 +203,22 @@ func TestBuilds(t *testing.T) {
 	if waits := w.leader.Waits("a"); waits != none {
 		t.Errorf("the job waits for %q", waits)
 	}
-	fits := w.connect(&api.Hello{Id: "w4", Slots: 1, Build: []byte("new")})
+	fits := w.connect(&api.Hello{Id: "w4", Slots: 1, Platform: "linux/amd64"})
 	if why := w.leader.WhyNoneCompatible(w.now, state.Code{Plugin: "x"}, &state.Environment{}); why != "" {
 		t.Errorf("a plugin that w4 can open: %q", why)
 	}
 	w.finishAll(fits)
 	w.wantSucceeded("a")
-	for _, p := range old {
+	for _, p := range others {
 		if len(p.started) > 0 {
 			t.Errorf("%s was given %d attempts", p.hello.GetId(), len(p.started))
 		}
 	}
-	if d := w.describe("w1"); d.GetBuild() != "old" || d.GetState() != "ready" {
+	if d := w.describe("w1"); d.GetState() != "ready" {
 		t.Errorf("w1 is %v", d)
 	}
-}
-
-// TestProgram submits jobs that name their program. Workers of all builds run them, except those that are too old for what the program
-// says, and those that open plugins themselves and can't open this one.
-func TestProgram(t *testing.T) {
-	const incompatible = "the plugin was built for another fletch"
-	w := newWorld(t)
-	w.leader.config.Incompatibility = func(_, build string, own bool) string {
-		if own || build == "arm64" {
-			return incompatible
-		}
-		return ""
-	}
-	brought := state.Code{Plugin: "x", Program: "y", Protocol: api.Protocol}
-	tests := []struct {
-		code  state.Code
-		hello *api.Hello
-		why   string
-	}{
-		{brought, &api.Hello{Protocol: api.Protocol}, ""},
-		{brought, &api.Hello{Protocol: api.Protocol, Build: []byte("arm64")}, incompatible},
-		{brought, &api.Hello{Protocol: api.Protocol - 1}, "upgrade the worker"},
-		{brought, &api.Hello{}, "upgrade the worker"},
-		{state.Code{Plugin: "x", Protocol: api.Protocol}, &api.Hello{Protocol: api.Protocol}, incompatible},
-	}
-	for _, test := range tests {
-		if why := w.leader.incompatibilityOf(test.code, test.hello); (why == "") != (test.why == "") || !strings.Contains(why, test.why) {
-			t.Errorf("%+v on %v: %q, want %q", test.code, test.hello, why, test.why)
-		}
+	if all := strings.Join(w.leader.Platforms(), " "); all != "linux/amd64 linux/arm64" {
+		t.Errorf("the platforms are %s", all)
 	}
 }
 

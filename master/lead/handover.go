@@ -71,7 +71,7 @@ func (w *worker) holder() state.Holder { return state.Holder{Worker: w.id, Epoch
 // receives reports whether the worker of a connection can become the holder of more outputs.
 func (c *Connection) receives() bool {
 	w := c.worker
-	return w != nil && w.connection == c && w.slots() > 0 && !w.losing && !isOld(c.hello)
+	return w != nil && w.connection == c && w.slots() > 0 && !w.losing
 }
 
 // hearHandover handles what a heartbeat says about handovers from and to its worker.

@@ -75,7 +75,6 @@ func TestHandoverFindsAnotherReceiver(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, _, stayer := leavingWorld(t)
-			w.connect(&api.Hello{Id: "old", Slots: 2, Protocol: api.Protocol - 1})
 			third := w.connect(&api.Hello{Id: "w3", Slots: 2})
 			happens(stayer)
 			w.pass(TickInterval)

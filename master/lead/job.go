@@ -48,7 +48,7 @@ type job struct {
 	commits     outcome.Tries // the failed tries of its commit, and any of an earlier term
 	cancel      *state.Cancel // a request that came after its commit was decided; nil if there is none
 	untidy      bool          // its commit has taken several tries, which may have left something
-	filesOnly   bool          // its steps leave out connectors
+	filesOnly   bool          // its steps run in the worker's own program, and leave out connectors
 	ended       time.Time     // when it was first seen to have ended
 	endedBefore bool          // it has ended in an earlier term
 
@@ -62,7 +62,8 @@ func newJob(s *state.Job) *job {
 	return &job{
 		state: s, producers: map[int]*producers{}, machineFaults: map[string]machineFault{},
 		commits: outcome.Tries{MayHaveCommitted: s.Decided}, endedBefore: s.Status.Ended(),
-		planners: map[*Connection]bool{}, released: map[release]bool{}, usage: usage{byWorker: map[string]state.Usage{}},
+		filesOnly: hasOtherProtocol(s),
+		planners:  map[*Connection]bool{}, released: map[release]bool{}, usage: usage{byWorker: map[string]state.Usage{}},
 		renewal: renewal{open: map[*Connection]time.Time{}, failures: map[string]int{}}, faults: faults{}, suspects: map[string]string{},
 	}
 }
@@ -157,10 +158,9 @@ func (l *Coordinator) beginAction(j *job) (propose func(time.Time, state.Command
 	}
 }
 
-// isOutdated reports whether a job that earlier masters have accepted must end, because its program has a lower
-// protocol. A commit that is decided goes on: it runs no more tasks, and some outputs may be published already.
-func isOutdated(j *state.Job) bool {
-	return j.Code.Plugin != "" && j.Code.Protocol < api.Protocol && !j.Decided
+// hasOtherProtocol reports whether masters of another protocol have accepted a job. No worker can run its program.
+func hasOtherProtocol(j *state.Job) bool {
+	return j.Code.Plugin != "" && j.Code.Protocol != api.Protocol
 }
 
 // runAction starts the next action of a job. Its result is a command.

@@ -81,7 +81,8 @@ const (
 // describe sends a worker the order for a job, unless it has it. With forFiles, the job is ended on the worker first, so nothing that it holds
 // there may be needed.
 func (l *Coordinator) describe(c *Connection, j *job, why purpose) (*sentJob, error) {
-	id, before, filesOnly := j.state.ID, c.jobs[j.state.ID], why == forFiles
+	id, before := j.state.ID, c.jobs[j.state.ID]
+	filesOnly := why == forFiles || j.filesOnly
 	sent := &sentJob{producers: map[int]uint64{}, filesOnly: filesOnly, listed: !j.state.Unlisted}
 	if before != nil && before.filesOnly == filesOnly && (before.listed || !sent.listed) {
 		return before, nil

@@ -2,6 +2,7 @@ package lead
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -22,7 +23,7 @@ func TestOutdatedJobEnds(t *testing.T) {
 	for _, finished := range []int{0, 1, 2} {
 		w := newWorld(t)
 		old := w.workers(performed)[0]
-		w.offer(graphOf("a"), true)
+		w.offer(graphOf("a"))
 		old.finish(finished, nil)
 		w.takeOverFromOldMasters()
 		upgraded := w.connect(&api.Hello{Id: "w1", Slots: 2, Epoch: old.epoch})
@@ -40,29 +41,30 @@ func TestOutdatedJobEnds(t *testing.T) {
 }
 
 func TestOutdatedJobFinishesItsCommit(t *testing.T) {
-	w, _ := committing(t, state.Settings{}, hangs)
+	w := newWorld(t)
+	old := w.workers(at(api.Step_COMMIT, hangs))[0]
+	w.offer(graphOf("a"))
+	w.finishAll(old)
 	w.takeOverFromOldMasters()
-	w.connect(&api.Hello{Id: "w1", Slots: 2, Protocol: api.Protocol - 1})
-	w.pass(time.Minute)
-	if waits := w.leader.Waits("a"); !strings.Contains(waits, "upgrade the worker") {
-		t.Errorf("the job waits for %q", waits)
-	}
-	w.connect(&api.Hello{Id: "w2", Slots: 2})
+	upgraded := w.connect(&api.Hello{Id: "w1", Slots: 2})
 	w.pass(time.Second)
-	w.wantSucceeded("a")
+	if w.wantSucceeded("a"); slices.Contains(upgraded.programs, "y") {
+		t.Error("the worker was told to run the job's program")
+	}
 }
 
-func TestOldWorkerGetsNothing(t *testing.T) {
-	w := newWorld(t)
-	old := w.connect(&api.Hello{Id: "w1", Slots: 2, Protocol: api.Protocol - 1})
-	w.offer(graphOf("a"), true)
+// Only the job's program can commit to a connector.
+func TestOutdatedJobCannotCommitToConnector(t *testing.T) {
+	w, _ := committing(t, state.Settings{}, hangs)
+	w.takeOverFromOldMasters()
+	upgraded := w.connect(&api.Hello{Id: "w1", Slots: 2})
 	w.pass(time.Second)
-	if waits := w.leader.Waits("a"); !strings.Contains(waits, "w1: ") || !strings.Contains(waits, "upgrade the worker") {
-		t.Errorf("the job waits for %q", waits)
+
+	j := w.job("a")
+	if !j.Decided || j.Status != state.Failed || !strings.Contains(fmt.Sprint(j.Err()), "submit it again") {
+		t.Errorf("the job is %s: %v; its commit is decided: %t", j.Status, j.Err(), j.Decided)
 	}
-	w.finishAll(w.connect(&api.Hello{Id: "w2", Slots: 1}))
-	w.wantSucceeded("a")
-	if len(old.told) > 0 {
-		t.Errorf("the old worker was told of %v", old.told)
+	if slices.Contains(upgraded.programs, "y") {
+		t.Error("the worker was told to run the job's program")
 	}
 }

@@ -144,6 +144,10 @@ const (
 //  4. What a try has found published stays published. So the job's error keeps that, even if later tries fail earlier.
 func (l *Coordinator) commit(now time.Time, j *job, then func(time.Time, state.Command)) {
 	snapshot := j.state
+	if hasOtherProtocol(snapshot) && snapshot.Graph.HasConnector(plan.Sink) { // only its program can call the connector
+		then(now, abort(now, snapshot, commitError(j, stepEnd{err: api.ErrOldProgram}, stepEnd{})))
+		return
+	}
 	order := &api.Step{Kind: api.Step_COMMIT, Parts: api.PartsOf(snapshot.Parts()), Quarantine: api.PartsOf(snapshot.QuarantineParts())}
 	if size := proto.Size(order); size > maxProducersBytes {
 		then(now, abort(now, snapshot, fault.WithClass(fault.Permanent, fmt.Errorf("the list of the job's %d parts has %d bytes, and the limit is %d: "+

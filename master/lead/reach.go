@@ -82,7 +82,7 @@ func (l *Coordinator) probeRoutes(now time.Time) {
 	for _, c := range all {
 		c.in = slices.DeleteFunc(c.in, func(r *route) bool { return !l.isProbed(r.from) })
 		c.out = slices.DeleteFunc(c.out, func(r *route) bool { return !l.isProbed(r.to) })
-		if c.hello.GetProbes() && c.cutOff == "" {
+		if c.cutOff == "" {
 			probers = append(probers, c)
 		}
 	}
@@ -94,7 +94,7 @@ func (l *Coordinator) probeRoutes(now time.Time) {
 			if !r.due.IsZero() && !now.Before(r.due) {
 				r.due = time.Time{}
 				c.send(&api.MasterMessage{Message: &api.MasterMessage_Probe{Probe: &api.ProbeOrder{
-					Worker: r.to.worker.id, Address: r.to.worker.address, Named: r.to.hello.GetProbes(), Urgent: !r.to.reached,
+					Worker: r.to.worker.id, Address: r.to.worker.address, Urgent: !r.to.reached,
 				}}})
 			}
 		}
@@ -116,9 +116,8 @@ func (l *Coordinator) addNeighbours(now time.Time, c *Connection, probers []*Con
 		l.probing.cursor = (l.probing.cursor + neighbourStride) % len(probers)
 		if n := probers[l.probing.cursor]; n != c && !slices.ContainsFunc(c.in, func(r *route) bool { return r.from == n }) {
 			have++
-			if add(n, c); c.hello.GetProbes() {
-				add(c, n)
-			}
+			add(n, c)
+			add(c, n)
 		}
 	}
 }

@@ -35,25 +35,23 @@ func (w *world) block(routes ...string) {
 // TestWhoIsCutOff breaks the network of a running cluster, changes the leader, and repairs it.
 func TestWhoIsCutOff(t *testing.T) {
 	for name, c := range map[string]struct {
-		workers, old  int // the first ones are old
+		workers       int
 		blocked, want string
 	}{
-		"alone":                 {1, 0, "*>w0", ""},
-		"one of two":            {2, 0, "*>w0", "w0"},
-		"two apart":             {2, 0, "*>w0 *>w1", "w1"},
-		"two of three":          {3, 0, "*>w0 *>w1", "w0 w1"},
-		"broken prober":         {3, 0, "w0>*", "w0"},
-		"one route":             {3, 0, "w0>w1", ""},
-		"two behind a firewall": {4, 0, "w2>w0 w2>w1 w3>w0 w3>w1", "w0 w1"},
-		"many":                  {40, 0, "*>w17 w30>*", "w17 w30"},
-		"old target":            {3, 1, "*>w0", "w0"},
-		"only prober is broken": {4, 3, "w3>*", "w3"},
+		"alone":                 {1, "*>w0", ""},
+		"one of two":            {2, "*>w0", "w0"},
+		"two apart":             {2, "*>w0 *>w1", "w1"},
+		"two of three":          {3, "*>w0 *>w1", "w0 w1"},
+		"broken prober":         {3, "w0>*", "w0"},
+		"one route":             {3, "w0>w1", ""},
+		"two behind a firewall": {4, "w2>w0 w2>w1 w3>w0 w3>w1", "w0 w1"},
+		"many":                  {40, "*>w17 w30>*", "w17 w30"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
 			connect := func() {
 				for i := range c.workers {
-					w.connect(&api.Hello{Id: fmt.Sprint("w", i), Slots: 1, Probes: i >= c.old})
+					w.connect(&api.Hello{Id: fmt.Sprint("w", i), Slots: 1})
 				}
 			}
 			expect := func(when, want string) {
@@ -85,7 +83,7 @@ func TestUnreachableWorkerGetsNoTask(t *testing.T) {
 	w.block("*>w3")
 	w.submit("a", 10, state.Settings{})
 	for _, id := range []string{"w1", "w2", "w3"} {
-		if p := w.connect(&api.Hello{Id: id, Slots: 1, Probes: true}); len(p.started) != count(id != "w3") {
+		if p := w.connect(&api.Hello{Id: id, Slots: 1}); len(p.started) != count(id != "w3") {
 			t.Errorf("%s runs %v", id, names(p.started))
 		}
 	}
@@ -107,7 +105,7 @@ func TestProbesResume(t *testing.T) {
 	w.leader.config.Machine = func(address string) (loopback, remote bool) { return mixed && address == "w2:1", address != "w2:1" }
 	w.block("*>w2")
 	for _, id := range []string{"w1", "w3", "w4", "w5", "w2"} {
-		w.connect(&api.Hello{Id: id, Slots: 1, Probes: true})
+		w.connect(&api.Hello{Id: id, Slots: 1})
 	}
 	if got := w.leader.plannedSlots(); got != 5 {
 		t.Errorf("during the first probes, jobs are planned for %d slots", got)

@@ -10,7 +10,7 @@ import (
 func TestReleasePlan(t *testing.T) {
 	w := newWorld(t)
 	one := w.workers(performed)[0]
-	w.offer(connectors(), true)
+	w.offer(connectors())
 	w.connect(&api.Hello{Id: "w2", Mounts: "w1"})
 	one.finish(1, nil)
 	w.pass(time.Second)

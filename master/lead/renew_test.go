@@ -18,7 +18,7 @@ func leased() *plan.Graph {
 func TestRenewFromBeginToEnd(t *testing.T) {
 	w := newWorld(t)
 	one := w.workers(at(api.Step_BEGIN, hangs))[0]
-	w.offer(leased(), true)
+	w.offer(leased())
 	begin := one.hanging
 	w.pass(2 * time.Second)
 	w.wantSteps("LIST w1, BEGIN w1, RENEW w1, RENEW w1")
@@ -45,7 +45,7 @@ func TestRenewElsewhere(t *testing.T) {
 	} {
 		w := newWorld(t)
 		peers := w.workers(at(api.Step_RENEW, answers[0]), at(api.Step_RENEW, answers[1]))
-		w.offer(leased(), true)
+		w.offer(leased())
 		w.steps = nil
 		w.pass(4 * time.Second)
 		if w.wantSteps(want); len(peers[1].let)+len(peers[1].stopped) > 0 {
@@ -60,10 +60,9 @@ func TestRenewElsewhere(t *testing.T) {
 func TestRenewInNewTerm(t *testing.T) {
 	w := newWorld(t)
 	one := w.workers(performed)[0]
-	w.offer(leased(), true)
+	w.offer(leased())
 	w.lead()
 	w.steps = nil
-	w.connect(&api.Hello{Id: "w2", Protocol: api.Protocol - 1})
 	w.connect(&api.Hello{Id: "w3", Running: []string{"a_commit_1.7"}})
 	again := w.connect(&api.Hello{Id: "w1", Epoch: one.epoch, Jobs: []string{"a"}, Running: []string{"a_renew_1.9"}})
 	if w.wantSteps("RENEW w1"); len(again.stopped) > 0 {
@@ -74,7 +73,7 @@ func TestRenewInNewTerm(t *testing.T) {
 func TestWorkerLeavesDuringRenewal(t *testing.T) {
 	w := newWorld(t)
 	peers := w.workers(performed, at(api.Step_RENEW, hangs))
-	w.offer(leased(), true)
+	w.offer(leased())
 	w.steps = nil
 	w.pass(time.Second)
 	peers[1].say(&api.Heartbeat{Leaving: true, Ending: true})

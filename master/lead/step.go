@@ -271,21 +271,6 @@ func (s *step) needsCode() bool {
 	}
 }
 
-// needsProgram reports whether the step reads or writes a ledger, and so must follow the rules of the job's version.
-// A worker's own program may be older: it would go on where the job's has stopped, and commit without an entry.
-func (s *step) needsProgram() bool {
-	g := s.job.state.Graph
-	hasLedger := g.Run != nil && (g.TakesTurns() || g.OnlyNew() || g.Copy() != nil)
-	switch s.order.GetKind() {
-	case api.Step_LIST:
-		return hasLedger
-	case api.Step_BEGIN, api.Step_COMMIT: // their executor may have opened the plugin, whose code can crash it
-		return hasLedger && s.crashes == 0
-	default:
-		return false
-	}
-}
-
 // pick returns the best worker that the cycle has not asked. busy says that one will be free soon.
 func (l *Coordinator) pick(now time.Time, s *step) (best *worker, busy bool) {
 	j := s.job
@@ -327,10 +312,10 @@ func count(b bool) int {
 // canPerform reports whether a worker may get a step.
 func (l *Coordinator) canPerform(s *step, hello *api.Hello) bool {
 	j := s.job.state
-	if whyNoSecrets(&j.Environment, hello) != "" || isOld(hello) {
+	if whyNoSecrets(&j.Environment, hello) != "" {
 		return false
 	}
-	return !s.needsCode() && !s.needsProgram() || l.incompatibilityOf(j.Code, hello) == ""
+	return !s.needsCode() || l.incompatibilityOf(j.Code, hello) == ""
 }
 
 // order sends a try to a worker.
@@ -338,9 +323,9 @@ func (l *Coordinator) order(now time.Time, s *step, w *worker) {
 	j, c := s.job, w.connection
 	// The job's executor is there anyway, or will be needed. But its code may be why a try has failed, or the job itself. And not each
 	// worker that is asked should fetch a job whose input is wrong.
-	why, usable := forFiles, j.state.Graph.Steps && !j.filesOnly && l.incompatibility(j, w) == ""
+	why, usable := forFiles, j.state.Graph.Steps && l.incompatibility(j, w) == ""
 	first := !j.state.Status.Ended() && s.crashes+s.cycles == 0 && s.cycle.best.worker == nil
-	if s.needsCode() || s.needsProgram() || usable && first {
+	if s.needsCode() || usable && first {
 		why = forCode
 	}
 	if _, err := l.describe(c, j, why); err != nil {

@@ -62,9 +62,9 @@ func (w *world) workers(answers ...answer) (peers []*peer) {
 }
 
 // offer submits job a as a client does. The result is "waiting" until there is an answer.
-func (w *world) offer(graph *plan.Graph, unlisted bool) (result *string) {
+func (w *world) offer(graph *plan.Graph) (result *string) {
 	result = new("waiting")
-	w.leader.Submit(w.now, state.Submit{ID: "a", Graph: graph, Unlisted: unlisted}, func(_ []string, err error) { *result = fmt.Sprint(err) })
+	w.leader.Submit(w.now, state.Submit{ID: "a", Graph: graph}, func(_ []string, err error) { *result = fmt.Sprint(err) })
 	w.settle()
 	return result
 }
@@ -91,7 +91,7 @@ func TestListAtSubmission(t *testing.T) {
 	} {
 		w := newWorld(t)
 		peers := w.workers(test.answers...)
-		if result := *w.offer(graphOf("a"), true); result != test.result || (w.job("a") != nil) != (result == "<nil>") {
+		if result := *w.offer(graphOf("a")); result != test.result || (w.job("a") != nil) != (result == "<nil>") {
 			t.Errorf("the answer is %q, want %q; the job is %v", result, test.result, w.job("a"))
 		}
 		if w.wantSteps(test.steps); w.job("a") == nil && !slices.Equal(peers[0].let, []string{"a"}) {
@@ -102,7 +102,7 @@ func TestListAtSubmission(t *testing.T) {
 
 func TestSubmitWithoutWorkers(t *testing.T) {
 	w := newWorld(t)
-	if result := *w.offer(graphOf("a"), true); result != "<nil>" || !w.job("a").Unlisted || !strings.Contains(w.leader.Waits("a"), "no worker is connected") {
+	if result := *w.offer(graphOf("a")); result != "<nil>" || !w.job("a").Unlisted || !strings.Contains(w.leader.Waits("a"), "no worker is connected") {
 		t.Fatalf("the answer is %q, and the job waits for %q", result, w.leader.Waits("a"))
 	}
 	w.lead()
@@ -110,22 +110,13 @@ func TestSubmitWithoutWorkers(t *testing.T) {
 	if w.wantSucceeded("a"); w.job("a").Graph.Nodes[0].Source.Found.Files != 2 {
 		t.Error("the job does not know its files")
 	}
-
-	w = newWorld(t) // with masters of 1.7
-	result := w.offer(graphOf("a"), false)
-	if w.pass(unlistedWait - time.Second); *result != "waiting" {
-		t.Errorf("the answer is %q", *result)
-	}
-	if w.pass(2 * time.Second); !strings.Contains(*result, "no worker is there") || w.job("a") != nil {
-		t.Errorf("the answer is %q", *result)
-	}
 }
 
 // TestSlowPlan checks that a job is added while its connector still plans, and gets that very plan.
 func TestSlowPlan(t *testing.T) {
 	w := newWorld(t)
 	one := w.workers(at(api.Step_LIST, hangs))[0]
-	result := w.offer(connectors(), true)
+	result := w.offer(connectors())
 	if w.pass(slowAfter); *result != "<nil>" || !w.job("a").Unlisted || w.leader.Waits("a") != "" {
 		t.Fatalf("the answer is %q", *result)
 	}
@@ -230,7 +221,7 @@ func TestHangingCommit(t *testing.T) {
 	for graph, want := range map[*plan.Graph]string{graphOf("a"): "COMMIT w1, COMMIT w2, CLEAN_UP w2", connectors(): "COMMIT w1, RELEASE w1"} {
 		w := newWorld(t)
 		peers := w.workers(at(api.Step_COMMIT, hangs), performed)
-		w.offer(graph, true)
+		w.offer(graph)
 		w.steps, w.leader.jobs["a"].home = nil, w.leader.workers["w1"]
 		w.finishAll(peers...)
 		w.pass(2 * hedgeAfter)
@@ -244,7 +235,7 @@ func TestRepeatedCommit(t *testing.T) {
 	var repeated []bool
 	note := func(s *api.Step) *api.AttemptEnded { repeated = append(repeated, s.GetRepeated()); return nil }
 	peers := w.workers(at(api.Step_COMMIT, note))
-	w.offer(connectors(), true)
+	w.offer(connectors())
 	w.finishAll(peers...)
 	peers[0].leave()
 	w.workers(note)
@@ -290,7 +281,7 @@ func TestCleanUpComesLast(t *testing.T) {
 
 	w = newWorld(t)
 	one = w.workers(performed)[0]
-	w.offer(connectors(), true)
+	w.offer(connectors())
 	w.cancel("a")
 	if w.wantSteps("LIST w1, BEGIN w1"); len(one.stopped) != 2 {
 		t.Errorf("the attempts %v were stopped", one.stopped)
@@ -315,7 +306,7 @@ func TestListWaitsForCleanUp(t *testing.T) {
 		w.finishAll(one)
 		w.wantSteps("BEGIN w1, COMMIT w1, CLEAN_UP w1")
 		second.Checkpoints, one.answer = &plan.Checkpoints{Dir: "/c", Resume: true}, hangs
-		w.offer(second, true)
+		w.offer(second)
 		if w.wantSteps(""); ends {
 			one.end(performed)
 		} else {
@@ -329,7 +320,7 @@ func TestListWaitsForCleanUp(t *testing.T) {
 func TestNewLeaderWaitsForWorkers(t *testing.T) {
 	w := newWorld(t)
 	peers := w.workers(performed, performed)
-	w.offer(connectors(), true)
+	w.offer(connectors())
 	running := []string{peers[0].started[0].GetAttempt(), "a_begin_1.9", "a_commit_1.9"}
 	if _, err := w.machine.Apply(state.Cancel{Job: "a", At: w.now}); err != nil {
 		t.Fatal(err)
@@ -382,30 +373,11 @@ func TestOneWorkerFetchesAJobWithAWrongInput(t *testing.T) {
 	}
 }
 
-// TestLedgerNeedsTheJobsProgram fails a step on one worker. The next one's own program may be of another version.
-func TestLedgerNeedsTheJobsProgram(t *testing.T) {
-	code := state.Code{Program: strings.Repeat("b", 64), Protocol: api.Protocol}
-	for _, kind := range []api.Step_Kind{api.Step_LIST, api.Step_BEGIN, api.Step_COMMIT} {
-		w := newWorld(t)
-		failsOnce := at(kind, fails("refused", &api.StepResult{}), hangs)
-		peers := w.workers(failsOnce, failsOnce)
-		w.leader.Submit(w.now, state.Submit{ID: "a", Graph: named(asItIs), Code: code}, func([]string, error) {})
-		w.settle()
-		w.finishAll(peers...)
-		if tries := strings.Count(fmt.Sprint(w.steps), kind.String()); tries != 2 {
-			t.Errorf("%v: the steps are %v", kind, w.steps)
-		}
-		if got := slices.Concat(peers[0].programs, peers[1].programs); slices.Contains(got, "") {
-			t.Errorf("%v: the programs are %q", kind, got)
-		}
-	}
-}
-
 func TestReplan(t *testing.T) {
 	lost := api.ErrorOf(plan.ErrLost)
 	w := newWorld(t)
 	one := w.workers(at(api.Step_PLAN, hangs))[0]
-	w.offer(connectors(), true)
+	w.offer(connectors())
 	one.finish(2, lost)
 	if w.wantSteps("LIST w1, BEGIN w1, PLAN w1"); len(one.started) > 0 {
 		t.Errorf("%d attempts have started with the lost plan", len(one.started))

@@ -60,7 +60,7 @@ func TestOutageInCommit(t *testing.T) {
 func TestOutageAtSubmission(t *testing.T) {
 	w := newWorld(t)
 	one := w.workers(at(api.Step_LIST, hangs))[0]
-	result := w.offer(graphOf("a"), true)
+	result := w.offer(graphOf("a"))
 	if one.store("503"); *result != "<nil>" {
 		t.Fatalf("the answer is %q", *result)
 	}
@@ -76,7 +76,7 @@ func TestOutageAtSubmission(t *testing.T) {
 func TestUnreachableAtSubmission(t *testing.T) {
 	w := newWorld(t)
 	one := w.workers(at(api.Step_LIST, hangs))[0]
-	result := w.offer(graphOf("a"), true)
+	result := w.offer(graphOf("a"))
 	one.store("connection refused")
 	if _, waits := w.leader.Submitting("a"); *result != "waiting" || waits != "store s3://b: connection refused" {
 		t.Fatalf("the answer is %q, and it waits for %q", *result, waits)
@@ -88,7 +88,7 @@ func TestUnreachableAtSubmission(t *testing.T) {
 // TestSubmitting has a job that can't be added before it is listed.
 func TestSubmitting(t *testing.T) {
 	w := newWorld(t)
-	result := w.offer(graphOf("a"), false)
+	result := w.offer(named(asItIs))
 	want := func(text string) {
 		t.Helper()
 		if _, waits := w.leader.Submitting("a"); !strings.Contains(waits, text) || *result != "waiting" {
@@ -98,7 +98,7 @@ func TestSubmitting(t *testing.T) {
 	want("no connected worker")
 	w = newWorld(t)
 	one := w.workers(hangs)[0]
-	result = w.offer(graphOf("a"), false)
+	result = w.offer(named(asItIs))
 	want("is listing")
 	one.store("503")
 	want("store s3://b: 503")

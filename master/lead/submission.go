@@ -13,7 +13,7 @@ import (
 	"fletch/master/state"
 )
 
-// unlistedWait is how long a submission waits for a worker if the job can't be stored without its splits.
+// unlistedWait is how long a submission waits for a worker if the submitter needs the listing.
 const unlistedWait = 30 * time.Second
 
 // scaleUpWait replaces it for a run with a name or a position, which a scheduler may submit to a cluster
@@ -35,8 +35,8 @@ type submission struct {
 // Submit has a worker list the sources of a job and check its outputs, and then adds the job with its splits and its
 // plan. So a job that can't begin leaves nothing in the state.
 //
-// If c.Unlisted allows it, the job is added without splits when there is no worker, a store fails or a connector plans
-// slowly, so that the user can see and cancel it.
+// Unless the submitter needs the listing, the job is added without splits when there is no worker, a store fails or a
+// connector plans slowly, so that the user can see and cancel it.
 //
 // Submit calls reply once, unless withdraw is called before the worker has answered.
 func (l *Coordinator) Submit(now time.Time, c state.Submit, reply func(warnings []string, err error)) (withdraw func(time.Time)) {
@@ -45,7 +45,7 @@ func (l *Coordinator) Submit(now time.Time, c state.Submit, reply func(warnings 
 		reply(nil, err)
 		return func(time.Time) {}
 	}
-	c.Unlisted = c.Unlisted && !submitterNeedsListing(c.Graph)
+	c.Unlisted = !submitterNeedsListing(c.Graph)
 	s := &submission{lead: l, command: c, draft: draft, reply: reply}
 	s.listing = &step{job: draft, order: &api.Step{Kind: api.Step_LIST}, patience: firstPatience, then: s.listed}
 	switch {
@@ -56,7 +56,7 @@ func (l *Coordinator) Submit(now time.Time, c state.Submit, reply func(warnings 
 		}
 	case c.Graph.TakesTurns():
 		s.listing.idle = scaleUpWait
-	case needsListing(c.Graph):
+	default:
 		s.listing.idle = unlistedWait
 	}
 	l.perform(now, s.listing)
@@ -110,9 +110,6 @@ func (s *submission) listed(now time.Time, end stepEnd) {
 	case noWorker && submitterNeedsListing(c.Graph):
 		err = errors.New("no worker is there to look for the job's checkpoints or earlier runs: " +
 			"start one, and submit the job again")
-	case noWorker && needsListing(c.Graph) && !c.Unlisted:
-		err = errors.New("no worker is there to list the job's inputs, " +
-			"and the job can't wait for one until all masters run version 1.8")
 	case noWorker:
 		c.Unlisted, err = needsListing(c.Graph), nil
 	}

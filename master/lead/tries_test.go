@@ -50,7 +50,7 @@ func TestBusyBegin(t *testing.T) {
 		result := &api.Result{Step: &api.StepResult{Conclusive: true}}
 		return &api.AttemptEnded{Error: api.ErrorOf(&plan.BusyError{Job: "b"}), Result: result}
 	}))
-	w.offer(graphOf("a"), true)
+	w.offer(graphOf("a"))
 	w.pass(time.Second)
 	const want = "job b is running with the same outputs: this job has written nothing: repeat the command"
 	if err := w.job("a").Err(); !strings.Contains(fmt.Sprint(err), want) {

@@ -23,7 +23,7 @@ func asItIs(*plan.Graph) {}
 // offerNext is offer for job b.
 func (w *world) offerNext(g *plan.Graph) (result *string) {
 	result = new("waiting")
-	w.leader.Submit(w.now, state.Submit{ID: "b", Graph: g, Unlisted: true}, func(_ []string, err error) { *result = fmt.Sprint(err) })
+	w.leader.Submit(w.now, state.Submit{ID: "b", Graph: g}, func(_ []string, err error) { *result = fmt.Sprint(err) })
 	w.settle()
 	return result
 }
@@ -45,7 +45,7 @@ func TestTakeTurns(t *testing.T) {
 		for _, first := range []answer{performed, hangs} { // the first job is added, or still a draft
 			w := newWorld(t)
 			w.workers(at(api.Step_LIST, first, performed))
-			w.offer(named(asItIs), true)
+			w.offer(named(asItIs))
 			if result := *w.offerNext(named(test.change)); result != test.want {
 				t.Errorf("case %d: the answer is %q, want %q", i, result, test.want)
 			}
@@ -55,7 +55,7 @@ func TestTakeTurns(t *testing.T) {
 
 func TestRunNeedsListing(t *testing.T) {
 	w := newWorld(t)
-	result := w.offer(named(asItIs), true)
+	result := w.offer(named(asItIs))
 	if w.pass(scaleUpWait - time.Second); *result != "waiting" || w.leader.Demand().WorkersWanted != 1 {
 		t.Errorf("while an autoscaler may start a worker, the answer is %q", *result)
 	}
@@ -63,7 +63,7 @@ func TestRunNeedsListing(t *testing.T) {
 		t.Errorf("without a worker, the answer is %q", *result)
 	}
 	one := w.workers(hangs)[0]
-	result = w.offer(named(asItIs), true)
+	result = w.offer(named(asItIs))
 	if w.pass(2 * quickTry); len(one.stopped) > 0 {
 		t.Errorf("the listing can't watch a lease: %v was stopped", one.stopped)
 	}
@@ -79,7 +79,7 @@ func TestRunNeedsListing(t *testing.T) {
 func TestRunAfterFailedCommit(t *testing.T) {
 	w := newWorld(t)
 	one := w.workers(at(api.Step_COMMIT, hangs))[0]
-	w.offer(named(asItIs), true)
+	w.offer(named(asItIs))
 	w.finishAll(one)
 	one.answer, w.steps = at(api.Step_CLEAN_UP, hangs), nil
 	one.end(fails("refused", &api.StepResult{Conclusive: true}))

@@ -34,7 +34,7 @@ type world struct {
 	steps   []string        // that were ordered, each as its kind and its worker
 	ended   map[string]int  // attempts by outcome
 	peers   []*peer
-	// network says why a probe fails, or "". Only peers with Hello.probes need it.
+	// network says why a probe fails, or "".
 	network func(from, to string) string
 	limited bool // the log refuses commands of more than entryBytes
 
@@ -49,12 +49,13 @@ const (
 func newWorld(t *testing.T) *world {
 	t.Helper()
 	w := &world{t: t, perform: performed, machine: state.New(), now: time.Unix(1000, 0), refuse: map[string]bool{}, ended: map[string]int{}}
+	w.block()
 	w.lead()
 	t.Cleanup(w.checkIncidents)
 	return w
 }
 
-// checkIncidents checks that the incident of each event is what a master of version 1.9 reads from its text.
+// checkIncidents checks that the incident of each event is what a journal without incidents gives for its text.
 func (w *world) checkIncidents() {
 	for _, j := range w.machine.Snapshot().Jobs {
 		for _, e := range j.Events {
@@ -195,7 +196,7 @@ func (w *world) connect(hello *api.Hello) *peer {
 // introduce is connect without waiting for the registration.
 func (w *world) introduce(hello *api.Hello) *peer {
 	p := &peer{world: w, hello: hello, answer: w.perform}
-	hello.Protocol, hello.Mounts = cmp.Or(hello.Protocol, api.Protocol), cmp.Or(hello.Mounts, "shared")
+	hello.Mounts = cmp.Or(hello.Mounts, "shared")
 	if hello.Incarnation == "" {
 		hello.Incarnation = "one"
 	}

@@ -178,7 +178,7 @@ func TestSameCodeAsGoBuild(t *testing.T) {
 }
 
 func TestOverlayOfAnotherVersionsPackage(t *testing.T) {
-	const name = "fletch/internal/vfs" // as of 1.9
+	const name = "fletch/internal/vfs"
 	packages := listing{name: {Dir: "/sdk/vfs", Module: &listedModule{Path: engineModule}}}
 	b := &builder{work: &workspace{}, packages: packages, user: &settings{overlay: overlay{"/sdk/vfs/os.go": "/os.go"}}}
 	if err := b.compareEngine(packages); err == nil || !strings.Contains(err.Error(), name) {

@@ -169,7 +169,7 @@ func TestStaticForOtherWorkers(t *testing.T) {
 	if err != nil || !strings.Contains(info.String(), "GOARCH="+otherArch) {
 		t.Errorf("the program is not for %s: %v\n%s", other, err, info)
 	}
-	if needs, err := plugins.ReadNeeds(job.Plugin); err != nil || needs.Machine() != other {
+	if platform, err := plugins.ReadPlatform(job.Plugin); err != nil || platform != other {
 		t.Errorf("a master would not look for workers with %s: %v", other, err)
 	}
 }

@@ -160,7 +160,7 @@ func (b *builder) plugin(ctx context.Context, flags []string, m *plugins.Manifes
 		return "", fmt.Errorf("the sources in %s changed during the build: try again", b.work.engine)
 	}
 	m.Fletch, m.Package, m.Sources = fletch.Version, b.job.Path, b.linked.shared
-	path = filepath.Join(b.config.Dir, "plugin.so") // version 1.1 overwrites a job.so in the same directory, which a master may have linked
+	path = filepath.Join(b.config.Dir, "plugin.so")
 	if err := finish(shared, path, m); err != nil {
 		return "", fmt.Errorf("finish the plugin: %w", err)
 	}

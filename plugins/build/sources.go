@@ -48,7 +48,7 @@ func checkModule(dir string) error {
 		err = errors.New("it contains another module")
 	}
 	if err == nil && !hasProgram(dir) {
-		err = errors.New("its sources are those of a version before 1.1")
+		err = errors.New("it lacks cmd/executor")
 	}
 	if err != nil {
 		return terminal.Usagef("%s must name a directory with fletch's sources, or be unset: %w", RootEnv, err)

@@ -116,7 +116,7 @@ func (b *builder) blameStatic(ctx context.Context, jobErr error) error {
 	if err == nil || !b.user.inModule() || ctx.Err() != nil {
 		return jobErr
 	}
-	return unavailable("go build can't load %s, which needs Fletch 1.10 (fletch vendor) and its modules "+
+	return unavailable("go build can't load %s, which needs a current copy of Fletch (fletch vendor) and its modules "+
 		"(go mod tidy, with a network; then go mod vendor if the module is vendored)\n\n%v", staticPackage, err)
 }
 

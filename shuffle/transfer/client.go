@@ -116,7 +116,7 @@ func (c *Client) Verify(ctx context.Context, worker string, exchange, partition 
 	return response.Body.Close()
 }
 
-// WorkerHeader has the ID of the worker that answers. Workers before version 1.9 don't send it.
+// WorkerHeader has the ID of the worker that answers.
 const WorkerHeader = "Fletch-Worker"
 
 // Identify connects to an address as a reader of blocks would, and returns the WorkerHeader of whatever answers.

@@ -47,7 +47,7 @@ func plugin(t *testing.T, name string) string {
 	return fletch.Plugin(t, packages[name])
 }
 
-// pluginAlone returns the plugin of a job without the program that fletch build writes behind it. Earlier versions wrote only the plugin.
+// pluginAlone returns the plugin of a job without the program that fletch build writes behind it.
 func pluginAlone(t *testing.T, name string) string {
 	t.Helper()
 	packed, err := plugins.OpenPacked(plugin(t, name))

@@ -3,7 +3,6 @@
 package cluster
 
 import (
-	"context"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
@@ -15,15 +14,11 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/client"
-	"fletch/internal/coord/jobid"
-	"fletch/internal/plan"
 	"fletch/plugins"
-	"fletch/report"
 	"fletch/test/harness"
 )
 
-// TestPluginRefused submits plugins that can't be opened. Submit says so, and so does a worker if the client has not checked.
+// TestPluginRefused submits plugins that can't be opened.
 func TestPluginRefused(t *testing.T) {
 	t.Parallel()
 	c := sharedCluster(t)
@@ -55,12 +50,6 @@ func TestPluginRefused(t *testing.T) {
 		path := filepath.Join(dir, name+".so")
 		harness.Must(t, os.WriteFile(path, test.file, 0o600))
 		c.Complains(t, 1, test.want, "submit", "--quiet", path, "--input", texts(t), "--output", dir+"/none")
-		if name == "damaged" || name == "packed" {
-			continue // its content is what was submitted: only the client looks for the reason
-		}
-		if said := submitUnseen(t, c, path, dir+"/"+name); !regexp.MustCompile(test.want).MatchString(said) {
-			t.Errorf("%s: %q, want %q", name, said, test.want)
-		}
 	}
 }
 
@@ -94,42 +83,4 @@ func stamp(t *testing.T, m plugins.Manifest, object []byte) []byte {
 	file, err := m.Append(append([]byte(nil), object...))
 	harness.Must(t, err)
 	return file
-}
-
-// submitUnseen submits a plugin without checking it, and returns why the master refuses it or why its job can't run.
-func submitUnseen(t *testing.T, c *harness.Cluster, path, output string) string {
-	t.Helper()
-	id, err := submitAlone(t, c, path, &plan.Graph{Job: "unseen", Nodes: []plan.Node{
-		{ID: 0, Kind: plan.Source, Op: "Range", Site: "test:1", Type: "value: int64", Source: &plan.Input{Items: 1}},
-		{ID: 1, Kind: plan.Sink, Op: "Write", Site: "test:2", Type: "value: int64", Inputs: []int{0}, Sink: &plan.Location{Path: output, Suffix: ".txt"}},
-	}})
-	if err != nil {
-		return err.Error()
-	}
-	// Just after an election the leader has not heard all workers, so it accepts a job that none can run.
-	var j report.Job
-	harness.Eventually(t, "the job has failed, or no worker can run it", func() bool {
-		j = c.Job(t, id)
-		return j.State == report.Failed || strings.Contains(j.Waits, "no connected worker can run it")
-	})
-	if j.State != report.Failed {
-		c.Run(t, 0, "job", "cancel", id)
-	}
-	return j.Error + j.Waits
-}
-
-// submitAlone submits a plugin without the program that opens it, as programs of earlier versions do: the workers' own program has to.
-func submitAlone(t *testing.T, c *harness.Cluster, path string, graph *plan.Graph, args ...string) (id string, err error) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), harness.Timeout)
-	defer cancel()
-	cl, err := client.New(client.Config{Masters: strings.Split(c.Addresses(), ","), Timeout: harness.Timeout})
-	harness.Must(t, err)
-	defer cl.Close()
-	sum, _, err := plugins.Sum(path)
-	harness.Must(t, err)
-	harness.Must(t, cl.PutPlugin(ctx, path, sum))
-	id = jobid.New(graph.Job)
-	_, err = cl.Submit(ctx, client.Submission{ID: id, Plugin: sum, Graph: graph, Args: args, SingleAttempts: true})
-	return id, err
 }

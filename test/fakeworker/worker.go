@@ -28,7 +28,6 @@ type Worker struct {
 	Credentials *trust.Credentials // nil if the cluster has no secret
 	Slots       int
 	Address     string // of its HTTP server, which is optional
-	Protocol    uint32 // default: api.Protocol
 	// Attempt runs an attempt and returns its end, or nil to leave it running until it is stopped. It is called on the worker's receiving
 	// goroutine if Inline is set, and otherwise on a new goroutine. Its ctx ends with a StopOrder.
 	Attempt func(ctx context.Context, job *api.JobOrder, start *api.StartOrder) *api.AttemptEnded
@@ -45,11 +44,12 @@ type Worker struct {
 		stops   map[string]context.CancelFunc // running attempts
 		ended   map[string]*api.AttemptEnded  // not yet acknowledged
 		fresh   []*api.AttemptEnded           // of ended, those not sent on this stream yet
+		probed  []*api.Probed                 // for the next heartbeat
 		dropped []string
 		epoch   uint64
 	}
 	address string        // where it listens, as a worker does, without answering
-	news    chan struct{} // capacity one: fresh is not empty
+	news    chan struct{} // capacity one: there is something to report
 }
 
 // retryAfter is how long a worker waits before it tries the next master.
@@ -139,7 +139,7 @@ func (w *Worker) hello() *api.Hello {
 	defer w.mu.Unlock()
 	h := &api.Hello{
 		Id: w.ID, Incarnation: w.Incarnation, Address: w.address, Slots: int32(w.Slots),
-		Protocol: cmp.Or(w.Protocol, api.Protocol), Mounts: "fake", Epoch: w.mu.epoch,
+		Mounts: "fake", Epoch: w.mu.epoch,
 	}
 	for name := range w.mu.stops {
 		h.Running = append(h.Running, name)
@@ -169,8 +169,8 @@ func (w *Worker) report(ctx context.Context, stream api.Workers_ConnectClient, h
 	defer ticks.Stop()
 	for {
 		w.mu.Lock()
-		status := &api.Heartbeat{Ended: w.mu.fresh}
-		w.mu.fresh = nil
+		status := &api.Heartbeat{Ended: w.mu.fresh, Probed: w.mu.probed}
+		w.mu.fresh, w.mu.probed = nil, nil
 		w.mu.Unlock()
 		if err := stream.Send(&api.WorkerMessage{Message: &api.WorkerMessage_Heartbeat{Heartbeat: status}}); err != nil {
 			return err
@@ -217,6 +217,9 @@ func (w *Worker) take(ctx context.Context, m *api.MasterMessage, attempts *sync.
 				w.endLocked(end, epoch)
 			}
 		})
+	case m.GetProbe() != nil:
+		w.mu.probed = append(w.mu.probed, &api.Probed{Worker: m.GetProbe().GetWorker()})
+		w.wake()
 	case m.GetStop() != nil:
 		if stop := w.mu.stops[m.GetStop().GetAttempt()]; stop != nil {
 			stop()
@@ -240,6 +243,11 @@ func (w *Worker) endLocked(end *api.AttemptEnded, epoch uint64) {
 	end.Epoch = epoch
 	w.mu.ended[end.GetAttempt()] = end
 	w.mu.fresh = append(w.mu.fresh, end)
+	w.wake()
+}
+
+// wake has a heartbeat sent at once.
+func (w *Worker) wake() {
 	select {
 	case w.news <- struct{}{}:
 	default:

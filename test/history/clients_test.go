@@ -135,7 +135,7 @@ func (h *history) submit(ctx context.Context, cluster *client.Client, id string)
 	if err := cluster.PutPlugin(ctx, h.plugin, h.sha256); err != nil {
 		return err
 	}
-	_, err := cluster.Submit(ctx, client.Submission{ID: id, Plugin: h.sha256, Graph: &plan.Graph{Job: "test", Nodes: []plan.Node{
+	_, err := cluster.Submit(ctx, client.Submission{ID: id, Plugin: h.sha256, Program: h.sha256, Graph: &plan.Graph{Job: "test", Nodes: []plan.Node{
 		{ID: 0, Kind: plan.Source, Op: "Range", Site: "test:1", Type: "int64", Source: &plan.Input{Items: tasks, ItemBytes: 32 << 20}},
 		{ID: 1, Kind: plan.Sink, Op: "Write", Site: "test:2", Type: "int64", Inputs: []int{0}, Sink: &plan.Location{Path: filepath.Join(h.dir, id), Suffix: ".txt"}},
 	}}})

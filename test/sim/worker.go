@@ -44,6 +44,7 @@ type agent struct {
 	held     map[string]*written
 	leaving  leaving
 	copied   []*api.Copied // for the next heartbeat
+	probed   []*api.Probed // likewise
 	pauses   ratelimit.Pauses
 }
 
@@ -115,7 +116,7 @@ func (w *worker) kill(machine bool) {
 func (a *agent) hello() *api.Hello {
 	h := &api.Hello{
 		Id: a.id, Incarnation: a.incarnation, Cluster: "sim", Address: a.address, Slots: int32(a.slots), Epoch: a.epoch,
-		Leaving: a.leaving.begun, Protocol: api.Protocol, Labels: a.labels, Dedicated: a.dedicated, MemoryBytes: a.memoryBytes,
+		Leaving: a.leaving.begun, Labels: a.labels, Dedicated: a.dedicated, MemoryBytes: a.memoryBytes,
 	}
 	for _, t := range a.attempts {
 		h.Running = append(h.Running, t.name)
@@ -173,6 +174,11 @@ func (a *agent) obey(m *api.MasterMessage) {
 		}
 	case *api.MasterMessage_Copy:
 		a.copyOutputs(m.Copy)
+	case *api.MasterMessage_Probe: // it succeeds, so that attempts meet the faults of the network
+		a.probed = append(a.probed, &api.Probed{Worker: m.Probe.GetWorker()})
+		if m.Probe.GetUrgent() {
+			a.link.news()
+		}
 	case *api.MasterMessage_Epochs:
 		a.learn(m.Epochs)
 	case *api.MasterMessage_Start:
@@ -261,6 +267,7 @@ func (a *agent) attempt(name string) *attempt {
 func (a *agent) heartbeat() *api.Heartbeat {
 	m := &api.Heartbeat{Leaving: a.leaving.begun, Ending: a.leaving.ending, Kept: a.leaving.kept > 0, ForGood: a.leaving.begun && !a.leaving.pauses}
 	m.Copied, a.copied = a.copied, nil
+	m.Probed, a.probed = a.probed, nil
 	for _, o := range a.outcomes {
 		if a.world.now-o.sent >= a.link.every {
 			o.sent = a.world.now

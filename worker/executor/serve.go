@@ -96,7 +96,7 @@ func Serve(ctx context.Context, config Config) (err error) {
 	if err != nil {
 		return gone(err)
 	}
-	x.out.add(&api.ExecutorMessage{Message: &api.ExecutorMessage_Hello{Hello: &api.ExecutorHello{Pid: int64(os.Getpid()), Protocol: api.Protocol, Stacks: true}}})
+	x.out.add(&api.ExecutorMessage{Message: &api.ExecutorMessage_Hello{Hello: &api.ExecutorHello{Pid: int64(os.Getpid())}}})
 	run := func(part func() error) {
 		g.Go(func() error {
 			err := part()

@@ -141,7 +141,7 @@ func classify(kind api.Step_Kind, err error, result *api.StepResult) {
 		result.Conclusive = true // the submitter acts on it
 		return
 	}
-	if decide.IsStop(err) { // a leader of version 1.9 would ask a worker's own program, which may lack the rule
+	if decide.IsStop(err) { // every worker would find the same
 		result.Conclusive = true
 		return
 	}

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"fletch/api"
 	"fletch/client"
 	"fletch/internal/coord/backoff"
 )
@@ -82,10 +83,12 @@ func (e *startError) Error() string {
 	return fmt.Sprintf("%s did not start (%s); the last lines of its log, %s:\n\n%s", e.daemon.ID, how, e.daemon.log, e.daemon.logTail())
 }
 
-// poll repeats check until it returns no error. If ctx ends first, poll returns the last error.
+// poll repeats check until it returns no error. If ctx ends first, or waiting is of no use, poll returns the last
+// error.
 func poll(ctx context.Context, check func() error) error {
 	for {
-		if err := check(); err == nil || backoff.Sleep(ctx, readyInterval) != nil {
+		err := check()
+		if err == nil || errors.Is(err, api.ErrProtocol) || backoff.Sleep(ctx, readyInterval) != nil {
 			return err
 		}
 	}

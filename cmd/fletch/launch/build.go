@@ -179,7 +179,7 @@ func (p program) checkSupports(config Config) error {
 		return fmt.Errorf("read the job's program: %w", err)
 	}
 	if !bytes.Contains(code, []byte(variable)) {
-		return fmt.Errorf("%s needs a job that is built with version 1.10 or later, and calls local.Main: "+
+		return fmt.Errorf("%s needs a job that calls local.Main, and is built with a current Fletch: "+
 			"update its copy of Fletch (fletch vendor), and build it again", command)
 	}
 	return nil

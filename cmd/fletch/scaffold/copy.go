@@ -38,7 +38,7 @@ func hasFletch(dir string) bool {
 
 var versionConstant = regexp.MustCompile(`(?m)^const Version = "(.*)"`)
 
-// versionIn returns the version of the sources in a directory. The earliest releases don't record theirs.
+// versionIn returns the version of the sources in a directory. It is unknownVersion if they state none.
 func versionIn(dir string) string {
 	text, err := os.ReadFile(filepath.Join(dir, "version.go"))
 	if m := versionConstant.FindSubmatch(text); err == nil && m != nil && semver.IsValid("v"+string(m[1])) {

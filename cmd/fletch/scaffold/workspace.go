@@ -63,8 +63,7 @@ func (w *workspace) origin(dir string) origin {
 }
 
 // requirement returns the version of Fletch that a new member should require, if it has this origin. That is the one
-// which the others require, such as v0.0.0 in jobs of 1.9. If two differ, the go tool loads every module that Fletch
-// knows.
+// which the others require. If two differ, the go tool loads every module that Fletch knows.
 func (w *workspace) requirement(from origin) string {
 	for _, m := range w.members {
 		if m.origin() == from && m.version() != "" {

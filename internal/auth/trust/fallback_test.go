@@ -65,7 +65,7 @@ func TestNoFallbackAfterCrash(t *testing.T) {
 	}
 }
 
-// TestDialerFallsBack reads a page of a process without a secret, such as the log of an old worker, at its first try.
+// TestDialerFallsBack reads a page of a process without a secret, such as the log of a worker, at its first try.
 func TestDialerFallsBack(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer server.Close()

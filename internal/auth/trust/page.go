@@ -15,31 +15,19 @@ const pagePrefix = "fletch-page-1-"
 // PageKey returns a key with which a browser can open the dashboard as who, until it expires. Masters verify it with the secret, and store nothing.
 // It is empty if c has no secret.
 func (c *Credentials) PageKey(who Identity, until time.Time) string {
-	return c.pageKey(who, until, func(k *key) []byte { return k.pages })
-}
-
-// ForwardedKey is PageKey for a request that one master forwards to another, which may have version 1.8.
-func (c *Credentials) ForwardedKey(who Identity, until time.Time) string {
-	return c.pageKey(who, until, func(k *key) []byte { return k.tickets })
-}
-
-func (c *Credentials) pageKey(who Identity, until time.Time, signing func(*key) []byte) string {
 	if !c.hasSecret() {
 		return ""
 	}
 	text := fmt.Sprintf("%d.%s.%s", until.Unix(), who.Role, base64.RawURLEncoding.EncodeToString([]byte(who.Name)))
-	return pagePrefix + text + "." + base64.RawURLEncoding.EncodeToString(mac(signing(c.secret().keys[0]), "page "+text))
+	return pagePrefix + text + "." + base64.RawURLEncoding.EncodeToString(mac(c.secret().keys[0].pages, "page "+text))
 }
 
 func (c *Credentials) hasSecret() bool {
 	return c != nil && c.secret != nil && !c.secret().isForWorkers()
 }
 
-// VerifyPageKey returns the identity in a key from PageKey, if the key is valid. sender is the role that the connection has proved.
-//
-// A ForwardedKey is signed with the key of tickets, which is part of the worker credential. So it is valid only if a
-// master sends it.
-func (c *Credentials) VerifyPageKey(pageKey string, sender Role, now time.Time) (who Identity, ok bool) {
+// VerifyPageKey returns the identity in a key from PageKey, if the key is valid.
+func (c *Credentials) VerifyPageKey(pageKey string, now time.Time) (who Identity, ok bool) {
 	text, ok := strings.CutPrefix(pageKey, pagePrefix)
 	parts := strings.Split(text, ".")
 	if !ok || len(parts) != 4 || !c.hasSecret() {
@@ -51,10 +39,8 @@ func (c *Credentials) VerifyPageKey(pageKey string, sender Role, now time.Time) 
 	if err != nil || bad != nil || wrong != nil || now.Unix() >= until {
 		return who, false
 	}
-	signed, trustsTickets := "page "+strings.Join(parts[:3], "."), sender == Master
-	if !slices.ContainsFunc(c.secret().keys, func(k *key) bool {
-		return hmac.Equal(sum, mac(k.pages, signed)) || trustsTickets && hmac.Equal(sum, mac(k.tickets, signed))
-	}) {
+	signed := "page " + strings.Join(parts[:3], ".")
+	if !slices.ContainsFunc(c.secret().keys, func(k *key) bool { return hmac.Equal(sum, mac(k.pages, signed)) }) {
 		return who, false
 	}
 	return Identity{Role: Role(parts[1]), Name: string(name)}, true

@@ -17,7 +17,7 @@ func TestPageKey(t *testing.T) {
 	own, other := creds(), creds()
 	now := time.Now()
 	key := own.PageKey(Identity{Role: Owner, Name: "ann@home"}, now.Add(time.Hour))
-	if who, ok := own.VerifyPageKey(key, "", now); !ok || who != (Identity{Role: Owner, Name: "ann@home"}) {
+	if who, ok := own.VerifyPageKey(key, now); !ok || who != (Identity{Role: Owner, Name: "ann@home"}) {
 		t.Errorf("%q opens the page for %v, %t", key, who, ok)
 	}
 	parts := strings.Split(key, ".")
@@ -31,37 +31,12 @@ func TestPageKey(t *testing.T) {
 		"a ticket for a job": strings.Join([]string{parts[0], parts[1], parts[2], first(own.Tickets("x"))}, "."),
 		"nothing":            "",
 	} {
-		if who, ok := own.VerifyPageKey(wrong, Master, now); ok {
+		if who, ok := own.VerifyPageKey(wrong, now); ok {
 			t.Errorf("%s opens the page for %v", what, who)
 		}
 	}
 	if (*Credentials)(nil).PageKey(Identity{Role: Owner, Name: "ann"}, now) != "" || Anonymous("x").PageKey(Identity{Role: Owner, Name: "ann"}, now) != "" {
 		t.Error("somebody without a secret makes keys")
-	}
-}
-
-// TestReleasedPageKey checks that only a master may send a key of 1.8, which a worker credential can sign too.
-func TestReleasedPageKey(t *testing.T) {
-	const released = "fletch-page-1-4102444800.owner.YW5u.IAFs2Qm_e7WrKNO4V2BmLbQG0CZFjAvGMVE2yL1FSzk"
-	state := t.TempDir()
-	t.Setenv("XDG_STATE_HOME", state)
-	own := state + "/fletch/secret"
-	if err := Create(own, mustParse(t, prefix+strings.Repeat("A", 43))); err != nil {
-		t.Fatal(err)
-	}
-	for _, path := range []string{"", own} {
-		master, err := ForDaemon(Master, "m1", path, false, false, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if key := master.ForwardedKey(Identity{Owner, "ann"}, time.Unix(4102444800, 0)); key != released {
-			t.Errorf("a leader of 1.8 would refuse %s", key)
-		}
-		for _, sender := range []Role{"", Worker, Submitter, Master} {
-			if _, ok := master.VerifyPageKey(released, sender, time.Now()); ok != (sender == Master) {
-				t.Errorf("secret %q, sender %q: valid is %t", path, sender, ok)
-			}
-		}
 	}
 }
 

@@ -84,7 +84,7 @@ func TestWorkerCredentialLimits(t *testing.T) {
 	signer := held.worker.PrivateKey.(ed25519.PrivateKey)
 	for _, part := range [][]byte{held.tickets, signer.Seed()} {
 		holder := NewCredentials(Identity{}, has(&Secret{keys: []*key{{tickets: part, pages: part, encryption: part}}}))
-		if _, ok := master.VerifyPageKey(holder.PageKey(Identity{Owner, "eve"}, now.Add(time.Hour)), Worker, now); ok {
+		if _, ok := master.VerifyPageKey(holder.PageKey(Identity{Owner, "eve"}, now.Add(time.Hour)), now); ok {
 			t.Error("it signs page keys")
 		}
 		if _, _, err := holder.Decrypt("job", encrypted); err == nil {

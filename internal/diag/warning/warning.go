@@ -114,16 +114,3 @@ func Split(sums map[string]int64, tasks func(stage int) int) (counters map[strin
 	}
 	return counters, warnings
 }
-
-// Join is the inverse of Split. It does not change counters.
-func Join(counters map[string]int64, warnings []string) map[string]int64 {
-	if len(warnings) == 0 {
-		return counters
-	}
-	sums := map[string]int64{}
-	maps.Copy(sums, counters)
-	for i, text := range warnings {
-		sums[plainPrefix+text] = int64(len(warnings) - i) // keeps their order
-	}
-	return sums
-}

@@ -25,9 +25,6 @@ func summed(t *testing.T, tasks ...func(s *Set)) []string {
 	if !maps.Equal(counters, own) {
 		t.Errorf("the counters are %v", counters)
 	}
-	if c, w := Split(Join(counters, warnings), nil); !maps.Equal(c, own) || !slices.Equal(w, warnings) {
-		t.Errorf("%q arrive as %q, with %v", warnings, w, c)
-	}
 	return warnings
 }
 

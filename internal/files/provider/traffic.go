@@ -1,7 +1,6 @@
 package provider
 
 import (
-	"strings"
 	"sync"
 )
 
@@ -61,28 +60,4 @@ func Bill() map[string]int64 {
 		}
 	}
 	return counters
-}
-
-// Billed extracts the traffic from a task's counters, by scheme.
-func Billed(counters map[string]int64) map[string]Traffic {
-	var all map[string]Traffic
-	for name, n := range counters {
-		scheme, what, _ := strings.Cut(name, " ")
-		t := all[scheme]
-		switch " " + what {
-		case requests:
-			t.Requests += n
-		case bytesRead:
-			t.Read += n
-		case bytesWritten:
-			t.Written += n
-		default:
-			continue
-		}
-		if all == nil {
-			all = map[string]Traffic{}
-		}
-		all[scheme] = t
-	}
-	return all
 }

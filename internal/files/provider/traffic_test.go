@@ -39,10 +39,5 @@ func TestBill(t *testing.T) {
 		if want := map[string]int64{"metered requests": 3, "metered bytes read": 100}; !maps.Equal(bill, want) {
 			t.Errorf("billed %v, want %v", bill, want)
 		}
-		bill["words"] = 7
-		want := map[string]provider.Traffic{"metered": {Requests: 3, Read: 100}}
-		if got := provider.Billed(bill); !maps.Equal(got, want) {
-			t.Errorf("found %v in %v, want %v", got, bill, want)
-		}
 	}
 }

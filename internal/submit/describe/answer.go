@@ -76,7 +76,10 @@ func (a *answer) part(kind byte, message []byte, secrets *mask.Mask) (err error)
 	case partOpened:
 		var m api.Opened
 		err = proto.Unmarshal(message, &m)
-		a.opened, a.Protocol = true, m.GetProtocol()
+		a.opened = true
+		if err == nil && m.GetProtocol() < api.Protocol { // a later program refuses this parent: see Answer
+			a.err = api.ErrOldProgram
+		}
 	case partUsesTime:
 		a.UsesTime = true
 	case partGraph:
@@ -93,7 +96,7 @@ func (a *answer) part(kind byte, message []byte, secrets *mask.Mask) (err error)
 			a.err = &UsageError{a.err}
 		}
 	}
-	return err // a later program may say more
+	return err
 }
 
 func parseGraph(message []byte) (*plan.Graph, error) {

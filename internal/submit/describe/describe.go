@@ -70,8 +70,7 @@ func (e *UsageError) Unwrap() error { return e.Err }
 
 // Description is what a program says about a job.
 type Description struct {
-	Graph    *plan.Graph
-	Protocol uint32 // of the program
+	Graph *plan.Graph
 	// UsesTime says that the function Job has called Submitted.
 	UsesTime bool
 }
@@ -110,14 +109,12 @@ type describer struct {
 	ended   chan error  // capacity 1: receives once the child has ended and can still be waited for
 }
 
-// submittedEnv names the variable that passes Config.Submitted. Programs before version 1.8 would refuse a flag.
-const submittedEnv = "_FLETCH_SUBMITTED"
-
-// verifiedEnv likewise passes Config.Verified.
-const verifiedEnv = "_FLETCH_VERIFIED"
-
-// protocolEnv passes the parent's api.Protocol.
-const protocolEnv = "_FLETCH_PROTOCOL"
+// The child's variables. They are not flags, because a program of any protocol must get far enough to state its own.
+const (
+	submittedEnv = "_FLETCH_SUBMITTED" // Config.Submitted
+	verifiedEnv  = "_FLETCH_VERIFIED"  // Config.Verified
+	protocolEnv  = "_FLETCH_PROTOCOL"  // the parent's api.Protocol
+)
 
 func startDescriber(config Config) (*describer, error) {
 	r, w, err := os.Pipe()
@@ -174,8 +171,6 @@ func (d *describer) wait(ctx context.Context, timeout time.Duration) (*Descripti
 	switch {
 	case a.err != nil:
 		return nil, a.err
-	case a.complete() && a.Protocol < api.Protocol:
-		return nil, api.ErrOldProgram
 	case a.complete():
 		return &a.Description, nil
 	case errors.Is(why, errTimeout):

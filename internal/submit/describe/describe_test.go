@@ -184,9 +184,6 @@ func describes(t *testing.T, plugin string, args ...string) (graph *plan.Graph, 
 	if err != nil {
 		return nil, out.String(), err
 	}
-	if described.Protocol != api.Protocol {
-		t.Errorf("the program says that its protocol is %d", described.Protocol)
-	}
 	return described.Graph, out.String(), nil
 }
 

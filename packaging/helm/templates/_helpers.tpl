@@ -1,4 +1,4 @@
-{{/* After helm upgrade --reuse-values from 1.8, newer values are absent, so no template may rely on their defaults. */}}
+{{/* After helm upgrade --reuse-values, values that the installed chart lacks are absent, so no template may rely on their defaults. */}}
 
 {{/* The name of the Service, and the prefix of all other names. */}}
 {{- define "fletch.name" -}}
