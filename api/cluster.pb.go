@@ -2803,7 +2803,7 @@ type JobLogsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	Follow        bool                   `protobuf:"varint,2,opt,name=follow,proto3" json:"follow,omitempty"`   // continue until the job has ended
-	Profile       bool                   `protobuf:"varint,3,opt,name=profile,proto3" json:"profile,omitempty"` // the log of its CPU profiles instead: see docs/format/executor.md
+	Profile       bool                   `protobuf:"varint,3,opt,name=profile,proto3" json:"profile,omitempty"` // the log of its CPU profiles instead: see profile.go in package api
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

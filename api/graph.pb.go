@@ -3009,7 +3009,7 @@ func (x *Orders) GetSkip() []*Part {
 	return nil
 }
 
-// Step is work with a job's sources or sinks: see docs/format/steps.md.
+// Step is work with a job's sources or sinks: see docs/internals/steps.md.
 type Step struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          Step_Kind              `protobuf:"varint,1,opt,name=kind,proto3,enum=fletch.v1.Step_Kind" json:"kind,omitempty"`

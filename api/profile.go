@@ -1,6 +1,7 @@
 package api
 
-// CPU profiles travel as the lines of a second log of their job: see docs/format/executor.md.
+// CPU profiles travel as the lines of a second log of their job. Workers keep it, and masters only pass it on.
+// A profile is one gzip member. A line of the level WARN says why something is missing.
 const (
 	// MaxProfileBytes is the maximum size of an executor's profile, which is compressed.
 	MaxProfileBytes = 8 << 20

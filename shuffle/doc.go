@@ -39,5 +39,5 @@
 //  3. While an I/O goroutine works for a Writer or a stream, its coroutine touches none of its memory, even when it is cancelled.
 //  4. A Reader returns what the Writers were given, in the same order, or it returns an error.
 //
-// Layout of the file and of transfers: docs/format/shuffle.md. The serving end of a transfer: package transfer. This package is not an API.
+// Layout of the file: docs/format/shuffle.md. Transfers: Query, and package transfer. This package is not an API.
 package shuffle

@@ -23,8 +23,12 @@ type Fetcher interface {
 	Verify(ctx context.Context, worker string, exchange, partition int, attempt string) error
 }
 
-// Query names a part of a stream of blocks: for each partition from Lo to Hi-1, the blocks of the attempts in their order. Layout of the
-// stream: docs/format/shuffle.md.
+// Query names a part of a stream of blocks: for each partition from Lo to Hi-1, the blocks of the attempts in their order.
+// A block is a header, and then its extents as in the file. The header is little-endian:
+//
+//	"FLBK", length of the body (32 bits), CRC32C of the body, CRC32C of these 12 bytes
+//	body, padded to a multiple of 8 bytes: length of the attempt's name, the name, exchange, partition, number of extents
+//	  for each extent: rows, number of frames, the length of each frame
 type Query struct {
 	Exchange, Lo, Hi int
 	Attempts         []string

@@ -8,7 +8,7 @@ import (
 )
 
 // rates is what an agent knows about rate limits. It only relays their messages between executors and the leader: see
-// docs/format/limits.md.
+// package ratelimit.
 type rates struct {
 	pauses ratelimit.Pauses // for executors that start later
 }

@@ -16,7 +16,7 @@ import (
 	"fletch/master/state"
 )
 
-// A step is work with a job's sources or sinks that one worker does: see docs/format/steps.md. It is tried in cycles. A cycle ends with the
+// A step is work with a job's sources or sinks that one worker does: see docs/internals/steps.md. It is tried in cycles. A cycle ends with the
 // first success, or when several workers have failed. If the most telling of their failures is temporary, another cycle follows.
 // Tries may overlap, and one that was interrupted may still be performed later. So every step must be safe to repeat, and to perform late.
 const (

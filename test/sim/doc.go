@@ -48,7 +48,7 @@
 //  11. All replicas have the same state at the same entry of the log, also after a restart from a snapshot.
 //  12. When the faults have stopped, all jobs end, and a task is finished at least every five minutes until then.
 //  13. The journal of a job that has succeeded has exactly one attempt for each task whose result counts.
-//  14. The calls of a bucket that start in any interval keep to its limit, with the tolerance that docs/format/limits.md states. What a
+//  14. The calls of a bucket that start in any interval keep to its limit, with the tolerance that package ratelimit states. What a
 //     leader grants after a later one has begun to lead, for example because it was stopped, keeps to the limit on its own.
 //  15. No call starts during a pause that its executor was asked for, or that its worker has heard of. Without faults, all have heard of
 //     it after 5 ms.

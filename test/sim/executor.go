@@ -16,12 +16,12 @@ type executor struct {
 	flushing  bool
 	receiving *grant // the message that the gate is handling
 
-	// The gate takes the leader's clock to be behind by this much, at most: see docs/format/limits.md.
+	// The gate takes the leader's clock to be behind by this much, at most: see package ratelimit.
 	lag   time.Duration
 	heard time.Duration // when lag was set; zero before a leader's first grant
 }
 
-// The numbers of docs/format/limits.md.
+// The numbers of package ratelimit.
 const (
 	lagDrift  = 100
 	maxMisses = 3

@@ -36,5 +36,7 @@
 // a parent-death signal. Go sets it, and checks that the parent has not died before. So the agent's death ends the
 // executor, whatever user code does.
 //
+// testdata has a recorded conversation of this api.Protocol, which agents and executors must still understand.
+//
 // This package is not an API.
 package executor

@@ -1,6 +1,6 @@
 // Package steps does what a job needs from its sources and sinks besides its tasks: it lists the sources, and begins, commits and cleans up the
 // sinks. Executors perform these steps for a cluster, and package local for a job in one process. Files and the connectors of jobs take the
-// same path. The steps also keep the record of the job's runs. The protocols: docs/format/steps.md and runs.md.
+// same path. The steps also keep the record of the job's runs. The protocols: docs/internals/steps.md, docs/format/runs.md.
 //
 // A step may be repeated, overlap with itself, or run after its job has ended, because a worker that is cut off can't be stopped. Callers
 // guarantee this order, and each sink has to cope with the rest:

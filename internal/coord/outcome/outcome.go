@@ -1,6 +1,6 @@
 // Package outcome says how a try of a job's commit has ended, what is known after several tries, and when a step is
 // tried again. Package steps produces the outcomes; package local and a cluster's leader act on them. Masters link it,
-// so it knows no sink, and time is an argument. The protocol: docs/format/steps.md.
+// so it knows no sink, and time is an argument. The protocol: docs/internals/steps.md.
 package outcome
 
 // Published says how much readers see of one output, or of all outputs of a job. The values are those of

@@ -4,8 +4,24 @@
 //	                  ^------ Grants -------'
 //
 // The leader has the Arbiter, which decides when each call starts. Each process that makes calls has a Gate, which asks for them and holds
-// them until then. Both are pure: the time is an argument. A Client is a Gate with a clock, for goroutines. The protocol and its
-// guarantee are in docs/format/limits.md.
+// them until then. Both are pure: the time is an argument. A Client is a Gate with a clock, for goroutines.
+//
+// A bucket is a limit, or one key of a per-key limit. A call has charges. Each names a bucket and a cost: the time that
+// must pass before the bucket's next call. The Arbiter keeps the buckets in memory, and writes nothing to Raft.
+//
+// # Invariants
+//
+//  1. In any interval, the costs of the calls that start in a bucket, except the most costly one, add up to at most the
+//     interval's length, plus 10 ms, plus the largest lag. The lag is the error with which a Gate converts the leader's
+//     clock, and never exceeds the travel time of a grant. A call that misses its time by 10 ms is requested again.
+//  2. No call of a paused bucket starts, even if it was granted. A pause holds at once in the Gate that asked for it,
+//     and in the others when the message arrives.
+//  3. Requests are served in the order of their arrival, but one that waits for its own key does not block others.
+//  4. Messages carry only the IDs of buckets, never keys. The hash must not change, because all jobs share limits.
+//
+// A new leader assumes that every bucket has just been charged. If costs differ, each change of leader can raise the
+// bound of invariant 1 by the difference between the highest and the lowest cost. A pause survives the change if a Gate
+// that knows it is still running.
 package ratelimit
 
 import "time"

@@ -1,6 +1,6 @@
 // Package joinrows carries the row counts of joins and their key filters from attempts to a job's summary. As with package
 // warning, an attempt reports them as counters with reserved names, so only winning attempts count, and masters of any version
-// pass them on. The names are in docs/format/executor.md. This package is not an API.
+// pass them on. This package is not an API.
 package joinrows
 
 import (

@@ -1,6 +1,6 @@
 // Package vote finds out what holds for a whole input, of which each task sees a part. An attempt reports its votes as
-// counters with reserved names, and a topic counts only if all tasks of a stage have voted on it. The names are in
-// docs/format/executor.md. The package is pure, because the masters' state uses it.
+// counters with reserved names, and a topic counts only if all tasks of a stage have voted on it.
+// The package is pure, because the masters' state uses it.
 package vote
 
 import (

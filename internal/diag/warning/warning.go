@@ -1,6 +1,6 @@
 // Package warning carries warnings from attempts to a job's summary. An attempt collects them in a Set, and reports them as
 // counters with reserved names. So they count only if the attempt wins, they are replicated, and workers and masters of any
-// version pass them on. Split takes them out of the job's sums again. The names are in docs/format/executor.md. This package
+// version pass them on. Split takes them out of the job's sums again. This package
 // is not an API.
 package warning
 

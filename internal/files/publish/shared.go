@@ -19,7 +19,7 @@ import (
 
 // Several processes share the output of a cluster's job, on one machine or on several that have the same file system
 // under the same path. One stages the output. Executors join it and create parts. Any process may adopt it, and
-// publish or abort it: see docs/format/steps.md.
+// publish or abort it: see docs/internals/steps.md.
 
 // Stage begins an output of a cluster's job and reserves it against other jobs. It fails if the path holds something that the job may not change,
 // or if another job has reserved it; the error then names that job. Stage may be called again for the same job.

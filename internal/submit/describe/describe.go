@@ -1,5 +1,5 @@
 // Package describe asks a plugin for the graph of its job, in a child process of the caller, because a plugin can never be unloaded, and its
-// code may do anything to a process. Job is the parent's side and Answer the child's. The messages: docs/format/executor.md.
+// code may do anything to a process. Job is the parent's side and Answer the child's.
 package describe
 
 import (

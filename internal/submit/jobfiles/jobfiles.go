@@ -1,5 +1,5 @@
 // Package jobfiles packs the files that travel with a job into one archive, and unpacks them for an executor. The archive is a tar file of
-// directories and regular files, without owners and times, so the same files give the same bytes. Format: docs/format/executor.md. This package
+// directories and regular files, without owners and times, so the same files give the same bytes. Format: docs/format/plugin.md. This package
 // is not an API.
 package jobfiles
 
