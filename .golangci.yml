@@ -136,9 +136,6 @@ linters:
       - linters: [forbidigo]
         text: the plan describes the stages
         path-except: ^master/(state|schedule)/
-      - linters: [forbidigo]
-        text: the plan describes the stages
-        path: ^master/state/compat_1_8\.go$
       # These are the job's name, its settings, and what was found of its earlier runs.
       - linters: [forbidigo]
         text: "`(j\\.Graph|l\\.job\\.Graph|g)\\.(Job|Checkpoints|Earlier|Run|KeepsRecord|Published|StoredOf)`"

@@ -192,7 +192,7 @@ race: ## Run the tests of the main module with the race detector; needs what tes
 	$(RACE) -tags=integration -timeout=2h ./...
 
 # The detector makes tests that mostly move bytes ten times slower. make race has them.
-BULK = 'Damage|Flipped|^TestSpill|^TestPlaces$$|^TestManyCoroutines$$|^TestUploadsLeaveRoomForTheLog$$|^TestBurstOnSmallDisk$$|^TestCallKeepsOrder$$|^TestOversizedPlan$$'
+BULK = 'Damage|Flipped|^TestSpill|^TestPlaces$$|^TestManyCoroutines$$|^TestUploadsLeaveRoomForTheLog$$|^TestBurstOnSmallDisk$$|^TestCallKeepsOrder$$'
 
 race-core: ## Run the tests of the concurrent core with the race detector; installs PostgreSQL if it is missing
 	test/install-tools.sh postgres

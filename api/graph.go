@@ -15,13 +15,6 @@ func GraphOf(g *plan.Graph) *Graph {
 	m := &Graph{Job: g.Job, Nodes: EachAt(g.Nodes, nodeOf), SubmittedUnixNanos: g.Submitted, Zone: Text(g.Zone), RowBytes: g.RowBytes, OmitEmpty: g.OmitEmpty, Steps: g.Steps, PlanVersion: g.PlanVersion, Adopt: g.Adopt}
 	m.Checkpoints, m.Earlier, m.Args, m.SplitBytes = checkpointsOf(g.Checkpoints), earlierOf(g.Earlier), Text(g.Args), g.SplitBytes
 	m.Run = runOf(g.Run)
-	if g.PlanVersion < 2 { // keep the bytes that versions up to 1.9 store for such a graph
-		for _, n := range m.Nodes {
-			if n.Role, n.JoinKeys, n.Lenient = 0, nil, 0; n.Sink != nil {
-				n.Sink.Table = false
-			}
-		}
-	}
 	return m
 }
 
@@ -162,7 +155,6 @@ func (c *checker) node(m *Node) plan.Node {
 	if l := m.GetLoop(); l != nil {
 		n.Loop = &plan.Loop{Rounds: int(l.GetRounds()), Next: c.index("a loop's end", l.GetNext(), maxNodes), Done: c.index("a loop's end", l.GetDone(), maxNodes)}
 	}
-	plan.RestoreRole(&n)
 	return n
 }
 

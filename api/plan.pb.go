@@ -408,8 +408,8 @@ type TaskRule struct {
 	StripesLeft      bool                   `protobuf:"varint,12,opt,name=stripes_left,json=stripesLeft,proto3" json:"stripes_left,omitempty"`
 	StripesRight     bool                   `protobuf:"varint,13,opt,name=stripes_right,json=stripesRight,proto3" json:"stripes_right,omitempty"`
 	StripeBytes      int64                  `protobuf:"varint,14,opt,name=stripe_bytes,json=stripeBytes,proto3" json:"stripe_bytes,omitempty"`
-	Exact            bool                   `protobuf:"varint,15,opt,name=exact,proto3" json:"exact,omitempty"`                    // since version 4 of the cluster
-	FewRuns          int32                  `protobuf:"varint,16,opt,name=few_runs,json=fewRuns,proto3" json:"few_runs,omitempty"` // likewise
+	Exact            bool                   `protobuf:"varint,15,opt,name=exact,proto3" json:"exact,omitempty"`
+	FewRuns          int32                  `protobuf:"varint,16,opt,name=few_runs,json=fewRuns,proto3" json:"few_runs,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -569,7 +569,7 @@ type Division struct {
 	CutCounts      []int64                `protobuf:"varint,8,rep,packed,name=cut_counts,json=cutCounts,proto3" json:"cut_counts,omitempty"` // empty if all are zero
 	Cuts           []int64                `protobuf:"varint,9,rep,packed,name=cuts,proto3" json:"cuts,omitempty"`                            // of one share after the other
 	Stripes        []*Division_Stripes    `protobuf:"bytes,10,rep,name=stripes,proto3" json:"stripes,omitempty"`
-	SkipsTransfers uint64                 `protobuf:"varint,11,opt,name=skips_transfers,json=skipsTransfers,proto3" json:"skips_transfers,omitempty"` // since plan_version 2
+	SkipsTransfers uint64                 `protobuf:"varint,11,opt,name=skips_transfers,json=skipsTransfers,proto3" json:"skips_transfers,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }

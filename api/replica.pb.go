@@ -6,6 +6,7 @@
 
 // What a master's replica writes: the commands in the entries of its log, and the records of its snapshots. They mirror
 // package master/state, whose comments say what each field means; docs/format/raft.md has the frames around them.
+// Package master/replica/internal/format3 still reads some of the reserved fields.
 
 package api
 
@@ -28,6 +29,7 @@ const (
 type LogEntry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Commands      []*LogCommand          `protobuf:"bytes,1,rep,name=commands,proto3" json:"commands,omitempty"`
+	Migrated      *MigratedPart          `protobuf:"bytes,2,opt,name=migrated,proto3" json:"migrated,omitempty"` // in place of commands
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -69,6 +71,74 @@ func (x *LogEntry) GetCommands() []*LogCommand {
 	return nil
 }
 
+func (x *LogEntry) GetMigrated() *MigratedPart {
+	if x != nil {
+		return x.Migrated
+	}
+	return nil
+}
+
+// MigratedPart is a part of the snapshot that replaces a state of the previous format.
+type MigratedPart struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Try           uint64                 `protobuf:"fixed64,1,opt,name=try,proto3" json:"try,omitempty"` // random, and the same in all parts of a snapshot: a leader may fail before it has logged the last
+	Data          []byte                 `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`
+	Last          bool                   `protobuf:"varint,3,opt,name=last,proto3" json:"last,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MigratedPart) Reset() {
+	*x = MigratedPart{}
+	mi := &file_fletch_v1_replica_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MigratedPart) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MigratedPart) ProtoMessage() {}
+
+func (x *MigratedPart) ProtoReflect() protoreflect.Message {
+	mi := &file_fletch_v1_replica_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MigratedPart.ProtoReflect.Descriptor instead.
+func (*MigratedPart) Descriptor() ([]byte, []int) {
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *MigratedPart) GetTry() uint64 {
+	if x != nil {
+		return x.Try
+	}
+	return 0
+}
+
+func (x *MigratedPart) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+func (x *MigratedPart) GetLast() bool {
+	if x != nil {
+		return x.Last
+	}
+	return false
+}
+
 type LogCommand struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Command:
@@ -86,21 +156,15 @@ type LogCommand struct {
 	//	*LogCommand_Audit_
 	//	*LogCommand_Note_
 	//	*LogCommand_Expire_
-	//	*LogCommand_SubmitWithProgram
-	//	*LogCommand_SubmitWithLookups
 	//	*LogCommand_AddToken
 	//	*LogCommand_RevokeToken_
-	//	*LogCommand_SubmitWithFilters
-	//	*LogCommand_SubmitWithProtocol
 	//	*LogCommand_Reseal_
 	//	*LogCommand_Listed_
-	//	*LogCommand_Replan_
 	//	*LogCommand_Move_
 	//	*LogCommand_Recover_
-	//	*LogCommand_SubmitWithPlan
 	//	*LogCommand_SetQuota_
-	//	*LogCommand_SubmitWithVersion4
-	//	*LogCommand_SubmitWithVersion5
+	//	*LogCommand_Cleaned_
+	//	*LogCommand_Used_
 	Command       isLogCommand_Command `protobuf_oneof:"command"`
 	AtUnixNanos   int64                `protobuf:"varint,15,opt,name=at_unix_nanos,json=atUnixNanos,proto3" json:"at_unix_nanos,omitempty"` // zero: no time
 	unknownFields protoimpl.UnknownFields
@@ -109,7 +173,7 @@ type LogCommand struct {
 
 func (x *LogCommand) Reset() {
 	*x = LogCommand{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[1]
+	mi := &file_fletch_v1_replica_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -121,7 +185,7 @@ func (x *LogCommand) String() string {
 func (*LogCommand) ProtoMessage() {}
 
 func (x *LogCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[1]
+	mi := &file_fletch_v1_replica_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -134,7 +198,7 @@ func (x *LogCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand.ProtoReflect.Descriptor instead.
 func (*LogCommand) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *LogCommand) GetCommand() isLogCommand_Command {
@@ -261,24 +325,6 @@ func (x *LogCommand) GetExpire() *LogCommand_Expire {
 	return nil
 }
 
-func (x *LogCommand) GetSubmitWithProgram() *LogCommand_Submit {
-	if x != nil {
-		if x, ok := x.Command.(*LogCommand_SubmitWithProgram); ok {
-			return x.SubmitWithProgram
-		}
-	}
-	return nil
-}
-
-func (x *LogCommand) GetSubmitWithLookups() *LogCommand_Submit {
-	if x != nil {
-		if x, ok := x.Command.(*LogCommand_SubmitWithLookups); ok {
-			return x.SubmitWithLookups
-		}
-	}
-	return nil
-}
-
 func (x *LogCommand) GetAddToken() *Token {
 	if x != nil {
 		if x, ok := x.Command.(*LogCommand_AddToken); ok {
@@ -292,24 +338,6 @@ func (x *LogCommand) GetRevokeToken() *LogCommand_RevokeToken {
 	if x != nil {
 		if x, ok := x.Command.(*LogCommand_RevokeToken_); ok {
 			return x.RevokeToken
-		}
-	}
-	return nil
-}
-
-func (x *LogCommand) GetSubmitWithFilters() *LogCommand_Submit {
-	if x != nil {
-		if x, ok := x.Command.(*LogCommand_SubmitWithFilters); ok {
-			return x.SubmitWithFilters
-		}
-	}
-	return nil
-}
-
-func (x *LogCommand) GetSubmitWithProtocol() *LogCommand_Submit {
-	if x != nil {
-		if x, ok := x.Command.(*LogCommand_SubmitWithProtocol); ok {
-			return x.SubmitWithProtocol
 		}
 	}
 	return nil
@@ -333,15 +361,6 @@ func (x *LogCommand) GetListed() *LogCommand_Listed {
 	return nil
 }
 
-func (x *LogCommand) GetReplan() *LogCommand_Replan {
-	if x != nil {
-		if x, ok := x.Command.(*LogCommand_Replan_); ok {
-			return x.Replan
-		}
-	}
-	return nil
-}
-
 func (x *LogCommand) GetMove() *LogCommand_Move {
 	if x != nil {
 		if x, ok := x.Command.(*LogCommand_Move_); ok {
@@ -360,15 +379,6 @@ func (x *LogCommand) GetRecover() *LogCommand_Recover {
 	return nil
 }
 
-func (x *LogCommand) GetSubmitWithPlan() *LogCommand_Submit {
-	if x != nil {
-		if x, ok := x.Command.(*LogCommand_SubmitWithPlan); ok {
-			return x.SubmitWithPlan
-		}
-	}
-	return nil
-}
-
 func (x *LogCommand) GetSetQuota() *LogCommand_SetQuota {
 	if x != nil {
 		if x, ok := x.Command.(*LogCommand_SetQuota_); ok {
@@ -378,19 +388,19 @@ func (x *LogCommand) GetSetQuota() *LogCommand_SetQuota {
 	return nil
 }
 
-func (x *LogCommand) GetSubmitWithVersion4() *LogCommand_Submit {
+func (x *LogCommand) GetCleaned() *LogCommand_Cleaned {
 	if x != nil {
-		if x, ok := x.Command.(*LogCommand_SubmitWithVersion4); ok {
-			return x.SubmitWithVersion4
+		if x, ok := x.Command.(*LogCommand_Cleaned_); ok {
+			return x.Cleaned
 		}
 	}
 	return nil
 }
 
-func (x *LogCommand) GetSubmitWithVersion5() *LogCommand_Submit {
+func (x *LogCommand) GetUsed() *LogCommand_Used {
 	if x != nil {
-		if x, ok := x.Command.(*LogCommand_SubmitWithVersion5); ok {
-			return x.SubmitWithVersion5
+		if x, ok := x.Command.(*LogCommand_Used_); ok {
+			return x.Used
 		}
 	}
 	return nil
@@ -459,32 +469,12 @@ type LogCommand_Expire_ struct {
 	Expire *LogCommand_Expire `protobuf:"bytes,13,opt,name=expire,proto3,oneof"`
 }
 
-type LogCommand_SubmitWithProgram struct {
-	// A job that names its program is a command of its own: masters that would drop the name must refuse the entry.
-	SubmitWithProgram *LogCommand_Submit `protobuf:"bytes,14,opt,name=submit_with_program,json=submitWithProgram,proto3,oneof"`
-}
-
-type LogCommand_SubmitWithLookups struct {
-	// So is a job whose joins may look up their small input though a sink takes the result: earlier masters would plan other stages.
-	SubmitWithLookups *LogCommand_Submit `protobuf:"bytes,16,opt,name=submit_with_lookups,json=submitWithLookups,proto3,oneof"`
-}
-
 type LogCommand_AddToken struct {
 	AddToken *Token `protobuf:"bytes,17,opt,name=add_token,json=addToken,proto3,oneof"`
 }
 
 type LogCommand_RevokeToken_ struct {
 	RevokeToken *LogCommand_RevokeToken `protobuf:"bytes,18,opt,name=revoke_token,json=revokeToken,proto3,oneof"`
-}
-
-type LogCommand_SubmitWithFilters struct {
-	// Like submit_with_lookups, for a graph that says which inputs of its joins may be filtered.
-	SubmitWithFilters *LogCommand_Submit `protobuf:"bytes,19,opt,name=submit_with_filters,json=submitWithFilters,proto3,oneof"`
-}
-
-type LogCommand_SubmitWithProtocol struct {
-	// A job of protocol 2, or an unlisted one: earlier masters would drop its calls, its connectors and its environment.
-	SubmitWithProtocol *LogCommand_Submit `protobuf:"bytes,20,opt,name=submit_with_protocol,json=submitWithProtocol,proto3,oneof"`
 }
 
 type LogCommand_Reseal_ struct {
@@ -495,10 +485,6 @@ type LogCommand_Listed_ struct {
 	Listed *LogCommand_Listed `protobuf:"bytes,22,opt,name=listed,proto3,oneof"`
 }
 
-type LogCommand_Replan_ struct {
-	Replan *LogCommand_Replan `protobuf:"bytes,23,opt,name=replan,proto3,oneof"` // only for a legacy job
-}
-
 type LogCommand_Move_ struct {
 	Move *LogCommand_Move `protobuf:"bytes,24,opt,name=move,proto3,oneof"`
 }
@@ -507,23 +493,16 @@ type LogCommand_Recover_ struct {
 	Recover *LogCommand_Recover `protobuf:"bytes,25,opt,name=recover,proto3,oneof"`
 }
 
-type LogCommand_SubmitWithPlan struct {
-	// A job whose plan is logged. The other kinds of submission are for legacy jobs, whose plan each master derives.
-	SubmitWithPlan *LogCommand_Submit `protobuf:"bytes,26,opt,name=submit_with_plan,json=submitWithPlan,proto3,oneof"`
-}
-
 type LogCommand_SetQuota_ struct {
 	SetQuota *LogCommand_SetQuota `protobuf:"bytes,27,opt,name=set_quota,json=setQuota,proto3,oneof"`
 }
 
-type LogCommand_SubmitWithVersion4 struct {
-	// Like submit_with_plan, for a job that a master of 1.9 would run with a wrong result: see docs/format/raft.md.
-	SubmitWithVersion4 *LogCommand_Submit `protobuf:"bytes,28,opt,name=submit_with_version4,json=submitWithVersion4,proto3,oneof"`
+type LogCommand_Cleaned_ struct {
+	Cleaned *LogCommand_Cleaned `protobuf:"bytes,30,opt,name=cleaned,proto3,oneof"`
 }
 
-type LogCommand_SubmitWithVersion5 struct {
-	// Like submit_with_plan, for a job of protocol 5. Earlier masters would drop the checksums of its tasks.
-	SubmitWithVersion5 *LogCommand_Submit `protobuf:"bytes,29,opt,name=submit_with_version5,json=submitWithVersion5,proto3,oneof"`
+type LogCommand_Used_ struct {
+	Used *LogCommand_Used `protobuf:"bytes,31,opt,name=used,proto3,oneof"`
 }
 
 func (*LogCommand_Submit_) isLogCommand_Command() {}
@@ -552,35 +531,23 @@ func (*LogCommand_Note_) isLogCommand_Command() {}
 
 func (*LogCommand_Expire_) isLogCommand_Command() {}
 
-func (*LogCommand_SubmitWithProgram) isLogCommand_Command() {}
-
-func (*LogCommand_SubmitWithLookups) isLogCommand_Command() {}
-
 func (*LogCommand_AddToken) isLogCommand_Command() {}
 
 func (*LogCommand_RevokeToken_) isLogCommand_Command() {}
-
-func (*LogCommand_SubmitWithFilters) isLogCommand_Command() {}
-
-func (*LogCommand_SubmitWithProtocol) isLogCommand_Command() {}
 
 func (*LogCommand_Reseal_) isLogCommand_Command() {}
 
 func (*LogCommand_Listed_) isLogCommand_Command() {}
 
-func (*LogCommand_Replan_) isLogCommand_Command() {}
-
 func (*LogCommand_Move_) isLogCommand_Command() {}
 
 func (*LogCommand_Recover_) isLogCommand_Command() {}
 
-func (*LogCommand_SubmitWithPlan) isLogCommand_Command() {}
-
 func (*LogCommand_SetQuota_) isLogCommand_Command() {}
 
-func (*LogCommand_SubmitWithVersion4) isLogCommand_Command() {}
+func (*LogCommand_Cleaned_) isLogCommand_Command() {}
 
-func (*LogCommand_SubmitWithVersion5) isLogCommand_Command() {}
+func (*LogCommand_Used_) isLogCommand_Command() {}
 
 // Token is state.Token.
 type Token struct {
@@ -598,7 +565,7 @@ type Token struct {
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[2]
+	mi := &file_fletch_v1_replica_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -610,7 +577,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[2]
+	mi := &file_fletch_v1_replica_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -623,7 +590,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Token) GetId() string {
@@ -690,7 +657,7 @@ type ReplicatedAttempt struct {
 
 func (x *ReplicatedAttempt) Reset() {
 	*x = ReplicatedAttempt{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[3]
+	mi := &file_fletch_v1_replica_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -702,7 +669,7 @@ func (x *ReplicatedAttempt) String() string {
 func (*ReplicatedAttempt) ProtoMessage() {}
 
 func (x *ReplicatedAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[3]
+	mi := &file_fletch_v1_replica_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -715,7 +682,7 @@ func (x *ReplicatedAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicatedAttempt.ProtoReflect.Descriptor instead.
 func (*ReplicatedAttempt) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{3}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ReplicatedAttempt) GetJob() string {
@@ -771,16 +738,16 @@ type ReplicatedSettings struct {
 	DeadlineNanos    int64                  `protobuf:"varint,6,opt,name=deadline_nanos,json=deadlineNanos,proto3" json:"deadline_nanos,omitempty"`
 	SingleAttempts   bool                   `protobuf:"varint,7,opt,name=single_attempts,json=singleAttempts,proto3" json:"single_attempts,omitempty"`
 	MaxFailedRecords int32                  `protobuf:"varint,8,opt,name=max_failed_records,json=maxFailedRecords,proto3" json:"max_failed_records,omitempty"`
-	Profile          bool                   `protobuf:"varint,9,opt,name=profile,proto3" json:"profile,omitempty"`                                         // since 1.8
-	Priority         int32                  `protobuf:"zigzag32,10,opt,name=priority,proto3" json:"priority,omitempty"`                                    // since 1.8
-	MaxFailedShare   float64                `protobuf:"fixed64,11,opt,name=max_failed_share,json=maxFailedShare,proto3" json:"max_failed_share,omitempty"` // since 1.9
+	Profile          bool                   `protobuf:"varint,9,opt,name=profile,proto3" json:"profile,omitempty"`
+	Priority         int32                  `protobuf:"zigzag32,10,opt,name=priority,proto3" json:"priority,omitempty"`
+	MaxFailedShare   float64                `protobuf:"fixed64,11,opt,name=max_failed_share,json=maxFailedShare,proto3" json:"max_failed_share,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
 
 func (x *ReplicatedSettings) Reset() {
 	*x = ReplicatedSettings{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[4]
+	mi := &file_fletch_v1_replica_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -792,7 +759,7 @@ func (x *ReplicatedSettings) String() string {
 func (*ReplicatedSettings) ProtoMessage() {}
 
 func (x *ReplicatedSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[4]
+	mi := &file_fletch_v1_replica_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -805,7 +772,7 @@ func (x *ReplicatedSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicatedSettings.ProtoReflect.Descriptor instead.
 func (*ReplicatedSettings) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{4}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ReplicatedSettings) GetPartitions() int32 {
@@ -891,15 +858,15 @@ type ReplicatedEnvironment struct {
 	Variables     [][]byte               `protobuf:"bytes,1,rep,name=variables,proto3" json:"variables,omitempty"`
 	Sealed        [][]byte               `protobuf:"bytes,2,rep,name=sealed,proto3" json:"sealed,omitempty"`
 	Files         string                 `protobuf:"bytes,3,opt,name=files,proto3" json:"files,omitempty"`
-	OnlyArgs      bool                   `protobuf:"varint,4,opt,name=only_args,json=onlyArgs,proto3" json:"only_args,omitempty"` // since 1.11
-	Args          [][]byte               `protobuf:"bytes,5,rep,name=args,proto3" json:"args,omitempty"`                          // since 1.11
+	OnlyArgs      bool                   `protobuf:"varint,4,opt,name=only_args,json=onlyArgs,proto3" json:"only_args,omitempty"`
+	Args          [][]byte               `protobuf:"bytes,5,rep,name=args,proto3" json:"args,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReplicatedEnvironment) Reset() {
 	*x = ReplicatedEnvironment{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[5]
+	mi := &file_fletch_v1_replica_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -911,7 +878,7 @@ func (x *ReplicatedEnvironment) String() string {
 func (*ReplicatedEnvironment) ProtoMessage() {}
 
 func (x *ReplicatedEnvironment) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[5]
+	mi := &file_fletch_v1_replica_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -924,7 +891,7 @@ func (x *ReplicatedEnvironment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicatedEnvironment.ProtoReflect.Descriptor instead.
 func (*ReplicatedEnvironment) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{5}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ReplicatedEnvironment) GetVariables() [][]byte {
@@ -975,7 +942,7 @@ type SnapshotMeta struct {
 
 func (x *SnapshotMeta) Reset() {
 	*x = SnapshotMeta{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[6]
+	mi := &file_fletch_v1_replica_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -987,7 +954,7 @@ func (x *SnapshotMeta) String() string {
 func (*SnapshotMeta) ProtoMessage() {}
 
 func (x *SnapshotMeta) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[6]
+	mi := &file_fletch_v1_replica_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1000,7 +967,7 @@ func (x *SnapshotMeta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotMeta.ProtoReflect.Descriptor instead.
 func (*SnapshotMeta) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{6}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SnapshotMeta) GetIndex() uint64 {
@@ -1045,15 +1012,9 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_Stage_
 	//	*SnapshotRecord_Tasks_
 	//	*SnapshotRecord_Exchange_
-	//	*SnapshotRecord_JobWithProgram
 	//	*SnapshotRecord_Token
-	//	*SnapshotRecord_JobWithFilters
-	//	*SnapshotRecord_JobWithProtocol
-	//	*SnapshotRecord_JobWithPlan
 	//	*SnapshotRecord_Quota
 	//	*SnapshotRecord_End_
-	//	*SnapshotRecord_JobWithVersion4
-	//	*SnapshotRecord_JobWithVersion5
 	Record        isSnapshotRecord_Record `protobuf_oneof:"record"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1061,7 +1022,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[7]
+	mi := &file_fletch_v1_replica_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1073,7 +1034,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[7]
+	mi := &file_fletch_v1_replica_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1086,7 +1047,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SnapshotRecord) GetRecord() isSnapshotRecord_Record {
@@ -1168,46 +1129,10 @@ func (x *SnapshotRecord) GetExchange() *SnapshotRecord_Exchange {
 	return nil
 }
 
-func (x *SnapshotRecord) GetJobWithProgram() *SnapshotRecord_Job {
-	if x != nil {
-		if x, ok := x.Record.(*SnapshotRecord_JobWithProgram); ok {
-			return x.JobWithProgram
-		}
-	}
-	return nil
-}
-
 func (x *SnapshotRecord) GetToken() *Token {
 	if x != nil {
 		if x, ok := x.Record.(*SnapshotRecord_Token); ok {
 			return x.Token
-		}
-	}
-	return nil
-}
-
-func (x *SnapshotRecord) GetJobWithFilters() *SnapshotRecord_Job {
-	if x != nil {
-		if x, ok := x.Record.(*SnapshotRecord_JobWithFilters); ok {
-			return x.JobWithFilters
-		}
-	}
-	return nil
-}
-
-func (x *SnapshotRecord) GetJobWithProtocol() *SnapshotRecord_Job {
-	if x != nil {
-		if x, ok := x.Record.(*SnapshotRecord_JobWithProtocol); ok {
-			return x.JobWithProtocol
-		}
-	}
-	return nil
-}
-
-func (x *SnapshotRecord) GetJobWithPlan() *SnapshotRecord_Job {
-	if x != nil {
-		if x, ok := x.Record.(*SnapshotRecord_JobWithPlan); ok {
-			return x.JobWithPlan
 		}
 	}
 	return nil
@@ -1226,24 +1151,6 @@ func (x *SnapshotRecord) GetEnd() *SnapshotRecord_End {
 	if x != nil {
 		if x, ok := x.Record.(*SnapshotRecord_End_); ok {
 			return x.End
-		}
-	}
-	return nil
-}
-
-func (x *SnapshotRecord) GetJobWithVersion4() *SnapshotRecord_Job {
-	if x != nil {
-		if x, ok := x.Record.(*SnapshotRecord_JobWithVersion4); ok {
-			return x.JobWithVersion4
-		}
-	}
-	return nil
-}
-
-func (x *SnapshotRecord) GetJobWithVersion5() *SnapshotRecord_Job {
-	if x != nil {
-		if x, ok := x.Record.(*SnapshotRecord_JobWithVersion5); ok {
-			return x.JobWithVersion5
 		}
 	}
 	return nil
@@ -1285,24 +1192,8 @@ type SnapshotRecord_Exchange_ struct {
 	Exchange *SnapshotRecord_Exchange `protobuf:"bytes,8,opt,name=exchange,proto3,oneof"`
 }
 
-type SnapshotRecord_JobWithProgram struct {
-	JobWithProgram *SnapshotRecord_Job `protobuf:"bytes,9,opt,name=job_with_program,json=jobWithProgram,proto3,oneof"` // for the same reason as submit_with_program
-}
-
 type SnapshotRecord_Token struct {
 	Token *Token `protobuf:"bytes,10,opt,name=token,proto3,oneof"`
-}
-
-type SnapshotRecord_JobWithFilters struct {
-	JobWithFilters *SnapshotRecord_Job `protobuf:"bytes,11,opt,name=job_with_filters,json=jobWithFilters,proto3,oneof"` // a job of submit_with_filters that has not ended: earlier masters would plan other tasks
-}
-
-type SnapshotRecord_JobWithProtocol struct {
-	JobWithProtocol *SnapshotRecord_Job `protobuf:"bytes,12,opt,name=job_with_protocol,json=jobWithProtocol,proto3,oneof"` // a job of submit_with_protocol that has not ended, or has leftovers
-}
-
-type SnapshotRecord_JobWithPlan struct {
-	JobWithPlan *SnapshotRecord_Job `protobuf:"bytes,13,opt,name=job_with_plan,json=jobWithPlan,proto3,oneof"` // a job of submit_with_plan that has not ended
 }
 
 type SnapshotRecord_Quota struct {
@@ -1311,14 +1202,6 @@ type SnapshotRecord_Quota struct {
 
 type SnapshotRecord_End_ struct {
 	End *SnapshotRecord_End `protobuf:"bytes,15,opt,name=end,proto3,oneof"`
-}
-
-type SnapshotRecord_JobWithVersion4 struct {
-	JobWithVersion4 *SnapshotRecord_Job `protobuf:"bytes,16,opt,name=job_with_version4,json=jobWithVersion4,proto3,oneof"` // a job of submit_with_version4 that has not ended
-}
-
-type SnapshotRecord_JobWithVersion5 struct {
-	JobWithVersion5 *SnapshotRecord_Job `protobuf:"bytes,17,opt,name=job_with_version5,json=jobWithVersion5,proto3,oneof"` // a job of submit_with_version5, also if it has ended
 }
 
 func (*SnapshotRecord_Head_) isSnapshotRecord_Record() {}
@@ -1337,23 +1220,11 @@ func (*SnapshotRecord_Tasks_) isSnapshotRecord_Record() {}
 
 func (*SnapshotRecord_Exchange_) isSnapshotRecord_Record() {}
 
-func (*SnapshotRecord_JobWithProgram) isSnapshotRecord_Record() {}
-
 func (*SnapshotRecord_Token) isSnapshotRecord_Record() {}
-
-func (*SnapshotRecord_JobWithFilters) isSnapshotRecord_Record() {}
-
-func (*SnapshotRecord_JobWithProtocol) isSnapshotRecord_Record() {}
-
-func (*SnapshotRecord_JobWithPlan) isSnapshotRecord_Record() {}
 
 func (*SnapshotRecord_Quota) isSnapshotRecord_Record() {}
 
 func (*SnapshotRecord_End_) isSnapshotRecord_Record() {}
-
-func (*SnapshotRecord_JobWithVersion4) isSnapshotRecord_Record() {}
-
-func (*SnapshotRecord_JobWithVersion5) isSnapshotRecord_Record() {}
 
 // Quota is what a user may have: see state.Quota. An unset field has the value of the user "*".
 type Quota struct {
@@ -1371,7 +1242,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[8]
+	mi := &file_fletch_v1_replica_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1383,7 +1254,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[8]
+	mi := &file_fletch_v1_replica_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1396,7 +1267,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{8}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Quota) GetUser() string {
@@ -1449,28 +1320,26 @@ func (x *Quota) GetMaxDiskBytes() int64 {
 }
 
 type LogCommand_Submit struct {
-	state    protoimpl.MessageState `protogen:"open.v1"`
-	Id       string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Graph    *Graph                 `protobuf:"bytes,2,opt,name=graph,proto3" json:"graph,omitempty"`
-	Splits   []*NodeSplits          `protobuf:"bytes,3,rep,name=splits,proto3" json:"splits,omitempty"` // in the order of nodes
-	Settings *ReplicatedSettings    `protobuf:"bytes,4,opt,name=settings,proto3" json:"settings,omitempty"`
-	Plugin   string                 `protobuf:"bytes,5,opt,name=plugin,proto3" json:"plugin,omitempty"` // SHA-256
-	Args     [][]byte               `protobuf:"bytes,6,rep,name=args,proto3" json:"args,omitempty"`     // any bytes, as command lines have
-	User     string                 `protobuf:"bytes,7,opt,name=user,proto3" json:"user,omitempty"`
-	Program  string                 `protobuf:"bytes,8,opt,name=program,proto3" json:"program,omitempty"`    // SHA-256
-	Protocol uint32                 `protobuf:"varint,9,opt,name=protocol,proto3" json:"protocol,omitempty"` // that masters and workers must know
-	Lookups  bool                   `protobuf:"varint,10,opt,name=lookups,proto3" json:"lookups,omitempty"`  // only in submit_with_protocol: as if it were submit_with_lookups
-	// Only in submit_with_protocol and submit_with_plan:
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Graph         *Graph                 `protobuf:"bytes,2,opt,name=graph,proto3" json:"graph,omitempty"`
+	Splits        []*NodeSplits          `protobuf:"bytes,3,rep,name=splits,proto3" json:"splits,omitempty"` // in the order of nodes
+	Settings      *ReplicatedSettings    `protobuf:"bytes,4,opt,name=settings,proto3" json:"settings,omitempty"`
+	Plugin        string                 `protobuf:"bytes,5,opt,name=plugin,proto3" json:"plugin,omitempty"` // SHA-256
+	Args          [][]byte               `protobuf:"bytes,6,rep,name=args,proto3" json:"args,omitempty"`     // any bytes, as command lines have
+	User          string                 `protobuf:"bytes,7,opt,name=user,proto3" json:"user,omitempty"`
+	Program       string                 `protobuf:"bytes,8,opt,name=program,proto3" json:"program,omitempty"` // SHA-256
+	Protocol      uint32                 `protobuf:"varint,9,opt,name=protocol,proto3" json:"protocol,omitempty"`
 	Environment   *ReplicatedEnvironment `protobuf:"bytes,11,opt,name=environment,proto3" json:"environment,omitempty"`
 	Unlisted      bool                   `protobuf:"varint,12,opt,name=unlisted,proto3" json:"unlisted,omitempty"`
-	Plan          *JobPlan               `protobuf:"bytes,13,opt,name=plan,proto3" json:"plan,omitempty"` // only in submit_with_plan, unless the job is unlisted
+	Plan          *JobPlan               `protobuf:"bytes,13,opt,name=plan,proto3" json:"plan,omitempty"` // unless the job is unlisted
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LogCommand_Submit) Reset() {
 	*x = LogCommand_Submit{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[9]
+	mi := &file_fletch_v1_replica_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1482,7 +1351,7 @@ func (x *LogCommand_Submit) String() string {
 func (*LogCommand_Submit) ProtoMessage() {}
 
 func (x *LogCommand_Submit) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[9]
+	mi := &file_fletch_v1_replica_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1495,7 +1364,7 @@ func (x *LogCommand_Submit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Submit.ProtoReflect.Descriptor instead.
 func (*LogCommand_Submit) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 0}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2, 0}
 }
 
 func (x *LogCommand_Submit) GetId() string {
@@ -1561,13 +1430,6 @@ func (x *LogCommand_Submit) GetProtocol() uint32 {
 	return 0
 }
 
-func (x *LogCommand_Submit) GetLookups() bool {
-	if x != nil {
-		return x.Lookups
-	}
-	return false
-}
-
 func (x *LogCommand_Submit) GetEnvironment() *ReplicatedEnvironment {
 	if x != nil {
 		return x.Environment
@@ -1593,14 +1455,14 @@ type LogCommand_Listed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
 	Listing       *Listing               `protobuf:"bytes,2,opt,name=listing,proto3" json:"listing,omitempty"`
-	Plan          *JobPlan               `protobuf:"bytes,3,opt,name=plan,proto3" json:"plan,omitempty"` // unless it is a legacy job
+	Plan          *JobPlan               `protobuf:"bytes,3,opt,name=plan,proto3" json:"plan,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LogCommand_Listed) Reset() {
 	*x = LogCommand_Listed{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[10]
+	mi := &file_fletch_v1_replica_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1612,7 +1474,7 @@ func (x *LogCommand_Listed) String() string {
 func (*LogCommand_Listed) ProtoMessage() {}
 
 func (x *LogCommand_Listed) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[10]
+	mi := &file_fletch_v1_replica_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1625,7 +1487,7 @@ func (x *LogCommand_Listed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Listed.ProtoReflect.Descriptor instead.
 func (*LogCommand_Listed) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 1}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2, 1}
 }
 
 func (x *LogCommand_Listed) GetJob() string {
@@ -1647,74 +1509,6 @@ func (x *LogCommand_Listed) GetPlan() *JobPlan {
 		return x.Plan
 	}
 	return nil
-}
-
-type LogCommand_Replan struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
-	Splits        *NodeSplits            `protobuf:"bytes,2,opt,name=splits,proto3" json:"splits,omitempty"`
-	Number        int32                  `protobuf:"varint,3,opt,name=number,proto3" json:"number,omitempty"`
-	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *LogCommand_Replan) Reset() {
-	*x = LogCommand_Replan{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[11]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *LogCommand_Replan) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*LogCommand_Replan) ProtoMessage() {}
-
-func (x *LogCommand_Replan) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[11]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use LogCommand_Replan.ProtoReflect.Descriptor instead.
-func (*LogCommand_Replan) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 2}
-}
-
-func (x *LogCommand_Replan) GetJob() string {
-	if x != nil {
-		return x.Job
-	}
-	return ""
-}
-
-func (x *LogCommand_Replan) GetSplits() *NodeSplits {
-	if x != nil {
-		return x.Splits
-	}
-	return nil
-}
-
-func (x *LogCommand_Replan) GetNumber() int32 {
-	if x != nil {
-		return x.Number
-	}
-	return 0
-}
-
-func (x *LogCommand_Replan) GetReason() string {
-	if x != nil {
-		return x.Reason
-	}
-	return ""
 }
 
 type LogCommand_Move struct {
@@ -1754,7 +1548,7 @@ func (x *LogCommand_Move) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Move.ProtoReflect.Descriptor instead.
 func (*LogCommand_Move) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 3}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2, 2}
 }
 
 func (x *LogCommand_Move) GetJob() string {
@@ -1821,7 +1615,7 @@ func (x *LogCommand_Recover) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Recover.ProtoReflect.Descriptor instead.
 func (*LogCommand_Recover) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 4}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2, 3}
 }
 
 func (x *LogCommand_Recover) GetId() string {
@@ -1880,7 +1674,7 @@ func (x *LogCommand_Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Reseal.ProtoReflect.Descriptor instead.
 func (*LogCommand_Reseal) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 5}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2, 4}
 }
 
 func (x *LogCommand_Reseal) GetJob() string {
@@ -1900,10 +1694,9 @@ func (x *LogCommand_Reseal) GetSealed() [][]byte {
 type LogCommand_Plan struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
-	Tasks         []*Task                `protobuf:"bytes,2,rep,name=tasks,proto3" json:"tasks,omitempty"`       // of a legacy job
 	Skip          []int32                `protobuf:"varint,3,rep,packed,name=skip,proto3" json:"skip,omitempty"` // stages
 	Turn          int64                  `protobuf:"varint,4,opt,name=turn,proto3" json:"turn,omitempty"`
-	Divisions     []*Division            `protobuf:"bytes,5,rep,name=divisions,proto3" json:"divisions,omitempty"` // of any other job
+	Divisions     []*Division            `protobuf:"bytes,5,rep,name=divisions,proto3" json:"divisions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1935,7 +1728,7 @@ func (x *LogCommand_Plan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Plan.ProtoReflect.Descriptor instead.
 func (*LogCommand_Plan) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 6}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2, 5}
 }
 
 func (x *LogCommand_Plan) GetJob() string {
@@ -1943,13 +1736,6 @@ func (x *LogCommand_Plan) GetJob() string {
 		return x.Job
 	}
 	return ""
-}
-
-func (x *LogCommand_Plan) GetTasks() []*Task {
-	if x != nil {
-		return x.Tasks
-	}
-	return nil
 }
 
 func (x *LogCommand_Plan) GetSkip() []int32 {
@@ -2011,7 +1797,7 @@ func (x *LogCommand_Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Commit.ProtoReflect.Descriptor instead.
 func (*LogCommand_Commit) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 7}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2, 6}
 }
 
 func (x *LogCommand_Commit) GetAttempt() *ReplicatedAttempt {
@@ -2060,10 +1846,10 @@ type LogCommand_Fail struct {
 	OrderedUnixNanos int64                  `protobuf:"varint,7,opt,name=ordered_unix_nanos,json=orderedUnixNanos,proto3" json:"ordered_unix_nanos,omitempty"`
 	Running          []*LogCommand_Ordered  `protobuf:"bytes,8,rep,name=running,proto3" json:"running,omitempty"`
 	Damaged          bool                   `protobuf:"varint,9,opt,name=damaged,proto3" json:"damaged,omitempty"`
-	// The result of planning again, unless it is a legacy job:
+	// The result of planning again:
 	Plan          *JobPlan `protobuf:"bytes,10,opt,name=plan,proto3" json:"plan,omitempty"`
 	Splits        []*Split `protobuf:"bytes,11,rep,name=splits,proto3" json:"splits,omitempty"`
-	ExceededBytes int64    `protobuf:"varint,12,opt,name=exceeded_bytes,json=exceededBytes,proto3" json:"exceeded_bytes,omitempty"` // since version 3 of the cluster
+	ExceededBytes int64    `protobuf:"varint,12,opt,name=exceeded_bytes,json=exceededBytes,proto3" json:"exceeded_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2095,7 +1881,7 @@ func (x *LogCommand_Fail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Fail.ProtoReflect.Descriptor instead.
 func (*LogCommand_Fail) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 8}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2, 7}
 }
 
 func (x *LogCommand_Fail) GetAttempt() *ReplicatedAttempt {
@@ -2216,7 +2002,7 @@ func (x *LogCommand_Publish) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Publish.ProtoReflect.Descriptor instead.
 func (*LogCommand_Publish) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 9}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2, 8}
 }
 
 func (x *LogCommand_Publish) GetJob() string {
@@ -2229,7 +2015,7 @@ func (x *LogCommand_Publish) GetJob() string {
 type LogCommand_Published struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
-	CpuNanos      int64                  `protobuf:"varint,2,opt,name=cpu_nanos,json=cpuNanos,proto3" json:"cpu_nanos,omitempty"` // this and the next: state.Usage, since 1.9
+	CpuNanos      int64                  `protobuf:"varint,2,opt,name=cpu_nanos,json=cpuNanos,proto3" json:"cpu_nanos,omitempty"`
 	PeakBytes     int64                  `protobuf:"varint,3,opt,name=peak_bytes,json=peakBytes,proto3" json:"peak_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2262,7 +2048,7 @@ func (x *LogCommand_Published) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Published.ProtoReflect.Descriptor instead.
 func (*LogCommand_Published) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 10}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2, 9}
 }
 
 func (x *LogCommand_Published) GetJob() string {
@@ -2286,19 +2072,123 @@ func (x *LogCommand_Published) GetPeakBytes() int64 {
 	return 0
 }
 
+type LogCommand_Used struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	CpuNanos      int64                  `protobuf:"varint,2,opt,name=cpu_nanos,json=cpuNanos,proto3" json:"cpu_nanos,omitempty"`
+	PeakBytes     int64                  `protobuf:"varint,3,opt,name=peak_bytes,json=peakBytes,proto3" json:"peak_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LogCommand_Used) Reset() {
+	*x = LogCommand_Used{}
+	mi := &file_fletch_v1_replica_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LogCommand_Used) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LogCommand_Used) ProtoMessage() {}
+
+func (x *LogCommand_Used) ProtoReflect() protoreflect.Message {
+	mi := &file_fletch_v1_replica_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LogCommand_Used.ProtoReflect.Descriptor instead.
+func (*LogCommand_Used) Descriptor() ([]byte, []int) {
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2, 10}
+}
+
+func (x *LogCommand_Used) GetJob() string {
+	if x != nil {
+		return x.Job
+	}
+	return ""
+}
+
+func (x *LogCommand_Used) GetCpuNanos() int64 {
+	if x != nil {
+		return x.CpuNanos
+	}
+	return 0
+}
+
+func (x *LogCommand_Used) GetPeakBytes() int64 {
+	if x != nil {
+		return x.PeakBytes
+	}
+	return 0
+}
+
+type LogCommand_Cleaned struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LogCommand_Cleaned) Reset() {
+	*x = LogCommand_Cleaned{}
+	mi := &file_fletch_v1_replica_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LogCommand_Cleaned) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LogCommand_Cleaned) ProtoMessage() {}
+
+func (x *LogCommand_Cleaned) ProtoReflect() protoreflect.Message {
+	mi := &file_fletch_v1_replica_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LogCommand_Cleaned.ProtoReflect.Descriptor instead.
+func (*LogCommand_Cleaned) Descriptor() ([]byte, []int) {
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2, 11}
+}
+
+func (x *LogCommand_Cleaned) GetJob() string {
+	if x != nil {
+		return x.Job
+	}
+	return ""
+}
+
 type LogCommand_Abort struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
 	Class         uint32                 `protobuf:"varint,2,opt,name=class,proto3" json:"class,omitempty"` // fault.Class
 	Message       string                 `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
-	Ending        uint32                 `protobuf:"varint,4,opt,name=ending,proto3" json:"ending,omitempty"` // state.Ending, since 1.10
+	Ending        uint32                 `protobuf:"varint,4,opt,name=ending,proto3" json:"ending,omitempty"` // state.Ending
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LogCommand_Abort) Reset() {
 	*x = LogCommand_Abort{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[20]
+	mi := &file_fletch_v1_replica_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2310,7 +2200,7 @@ func (x *LogCommand_Abort) String() string {
 func (*LogCommand_Abort) ProtoMessage() {}
 
 func (x *LogCommand_Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[20]
+	mi := &file_fletch_v1_replica_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2323,7 +2213,7 @@ func (x *LogCommand_Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Abort.ProtoReflect.Descriptor instead.
 func (*LogCommand_Abort) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 11}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2, 12}
 }
 
 func (x *LogCommand_Abort) GetJob() string {
@@ -2366,7 +2256,7 @@ type LogCommand_Cancel struct {
 
 func (x *LogCommand_Cancel) Reset() {
 	*x = LogCommand_Cancel{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[21]
+	mi := &file_fletch_v1_replica_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2378,7 +2268,7 @@ func (x *LogCommand_Cancel) String() string {
 func (*LogCommand_Cancel) ProtoMessage() {}
 
 func (x *LogCommand_Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[21]
+	mi := &file_fletch_v1_replica_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2391,7 +2281,7 @@ func (x *LogCommand_Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Cancel.ProtoReflect.Descriptor instead.
 func (*LogCommand_Cancel) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 12}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2, 13}
 }
 
 func (x *LogCommand_Cancel) GetJob() string {
@@ -2433,7 +2323,7 @@ type LogCommand_Register struct {
 
 func (x *LogCommand_Register) Reset() {
 	*x = LogCommand_Register{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[22]
+	mi := &file_fletch_v1_replica_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2445,7 +2335,7 @@ func (x *LogCommand_Register) String() string {
 func (*LogCommand_Register) ProtoMessage() {}
 
 func (x *LogCommand_Register) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[22]
+	mi := &file_fletch_v1_replica_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2458,7 +2348,7 @@ func (x *LogCommand_Register) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Register.ProtoReflect.Descriptor instead.
 func (*LogCommand_Register) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 13}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2, 14}
 }
 
 func (x *LogCommand_Register) GetWorker() string {
@@ -2488,14 +2378,14 @@ type LogCommand_Lose struct {
 	Epoch         uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	Running       []*LogCommand_Ordered  `protobuf:"bytes,4,rep,name=running,proto3" json:"running,omitempty"`
-	Drained       bool                   `protobuf:"varint,5,opt,name=drained,proto3" json:"drained,omitempty"` // since 1.10
+	Drained       bool                   `protobuf:"varint,5,opt,name=drained,proto3" json:"drained,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LogCommand_Lose) Reset() {
 	*x = LogCommand_Lose{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[23]
+	mi := &file_fletch_v1_replica_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2507,7 +2397,7 @@ func (x *LogCommand_Lose) String() string {
 func (*LogCommand_Lose) ProtoMessage() {}
 
 func (x *LogCommand_Lose) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[23]
+	mi := &file_fletch_v1_replica_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2520,7 +2410,7 @@ func (x *LogCommand_Lose) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Lose.ProtoReflect.Descriptor instead.
 func (*LogCommand_Lose) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 14}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2, 15}
 }
 
 func (x *LogCommand_Lose) GetWorker() string {
@@ -2572,7 +2462,7 @@ type LogCommand_Ordered struct {
 
 func (x *LogCommand_Ordered) Reset() {
 	*x = LogCommand_Ordered{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[24]
+	mi := &file_fletch_v1_replica_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2584,7 +2474,7 @@ func (x *LogCommand_Ordered) String() string {
 func (*LogCommand_Ordered) ProtoMessage() {}
 
 func (x *LogCommand_Ordered) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[24]
+	mi := &file_fletch_v1_replica_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2597,7 +2487,7 @@ func (x *LogCommand_Ordered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Ordered.ProtoReflect.Descriptor instead.
 func (*LogCommand_Ordered) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 15}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2, 16}
 }
 
 func (x *LogCommand_Ordered) GetAttempt() *ReplicatedAttempt {
@@ -2643,23 +2533,17 @@ func (x *LogCommand_Ordered) GetCalls() *CallCounts {
 }
 
 type LogCommand_Note struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	Job   string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
-	Text  string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
-	// The commands Cleaned and Raise are safe to lose. They travel as notes without a job, which masters before version 1.8 ignore.
-	Cleaned       string                `protobuf:"bytes,3,opt,name=cleaned,proto3" json:"cleaned,omitempty"`                                    // a job
-	Version       uint32                `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`                                   // at most 2
-	LaterVersion  uint32                `protobuf:"varint,5,opt,name=later_version,json=laterVersion,proto3" json:"later_version,omitempty"`     // 3. Masters of 1.8 must drop it: after a rollback, they would refuse to add their like
-	LatestVersion uint32                `protobuf:"varint,10,opt,name=latest_version,json=latestVersion,proto3" json:"latest_version,omitempty"` // one above 3, which masters of 1.9 must drop
-	Used          *LogCommand_Published `protobuf:"bytes,9,opt,name=used,proto3" json:"used,omitempty"`                                          // the command Used, which is safe to lose as well; since 1.9
-	Incident      *LogCommand_Incident  `protobuf:"bytes,11,opt,name=incident,proto3" json:"incident,omitempty"`                                 // since 1.10
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	Incident      *LogCommand_Incident   `protobuf:"bytes,11,opt,name=incident,proto3" json:"incident,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LogCommand_Note) Reset() {
 	*x = LogCommand_Note{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[25]
+	mi := &file_fletch_v1_replica_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2671,7 +2555,7 @@ func (x *LogCommand_Note) String() string {
 func (*LogCommand_Note) ProtoMessage() {}
 
 func (x *LogCommand_Note) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[25]
+	mi := &file_fletch_v1_replica_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2684,7 +2568,7 @@ func (x *LogCommand_Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Note.ProtoReflect.Descriptor instead.
 func (*LogCommand_Note) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 16}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2, 17}
 }
 
 func (x *LogCommand_Note) GetJob() string {
@@ -2699,41 +2583,6 @@ func (x *LogCommand_Note) GetText() string {
 		return x.Text
 	}
 	return ""
-}
-
-func (x *LogCommand_Note) GetCleaned() string {
-	if x != nil {
-		return x.Cleaned
-	}
-	return ""
-}
-
-func (x *LogCommand_Note) GetVersion() uint32 {
-	if x != nil {
-		return x.Version
-	}
-	return 0
-}
-
-func (x *LogCommand_Note) GetLaterVersion() uint32 {
-	if x != nil {
-		return x.LaterVersion
-	}
-	return 0
-}
-
-func (x *LogCommand_Note) GetLatestVersion() uint32 {
-	if x != nil {
-		return x.LatestVersion
-	}
-	return 0
-}
-
-func (x *LogCommand_Note) GetUsed() *LogCommand_Published {
-	if x != nil {
-		return x.Used
-	}
-	return nil
 }
 
 func (x *LogCommand_Note) GetIncident() *LogCommand_Incident {
@@ -2758,7 +2607,7 @@ type LogCommand_Incident struct {
 
 func (x *LogCommand_Incident) Reset() {
 	*x = LogCommand_Incident{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[26]
+	mi := &file_fletch_v1_replica_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2770,7 +2619,7 @@ func (x *LogCommand_Incident) String() string {
 func (*LogCommand_Incident) ProtoMessage() {}
 
 func (x *LogCommand_Incident) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[26]
+	mi := &file_fletch_v1_replica_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2783,7 +2632,7 @@ func (x *LogCommand_Incident) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Incident.ProtoReflect.Descriptor instead.
 func (*LogCommand_Incident) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 17}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2, 18}
 }
 
 func (x *LogCommand_Incident) GetKind() string {
@@ -2845,7 +2694,7 @@ type LogCommand_Expire struct {
 
 func (x *LogCommand_Expire) Reset() {
 	*x = LogCommand_Expire{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[27]
+	mi := &file_fletch_v1_replica_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2857,7 +2706,7 @@ func (x *LogCommand_Expire) String() string {
 func (*LogCommand_Expire) ProtoMessage() {}
 
 func (x *LogCommand_Expire) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[27]
+	mi := &file_fletch_v1_replica_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2870,7 +2719,7 @@ func (x *LogCommand_Expire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Expire.ProtoReflect.Descriptor instead.
 func (*LogCommand_Expire) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 18}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2, 19}
 }
 
 func (x *LogCommand_Expire) GetJob() string {
@@ -2898,7 +2747,7 @@ type LogCommand_Audit struct {
 
 func (x *LogCommand_Audit) Reset() {
 	*x = LogCommand_Audit{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[28]
+	mi := &file_fletch_v1_replica_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2910,7 +2759,7 @@ func (x *LogCommand_Audit) String() string {
 func (*LogCommand_Audit) ProtoMessage() {}
 
 func (x *LogCommand_Audit) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[28]
+	mi := &file_fletch_v1_replica_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2923,7 +2772,7 @@ func (x *LogCommand_Audit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Audit.ProtoReflect.Descriptor instead.
 func (*LogCommand_Audit) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 19}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2, 20}
 }
 
 func (x *LogCommand_Audit) GetUser() string {
@@ -2958,7 +2807,7 @@ type LogCommand_SetQuota struct {
 
 func (x *LogCommand_SetQuota) Reset() {
 	*x = LogCommand_SetQuota{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[29]
+	mi := &file_fletch_v1_replica_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2970,7 +2819,7 @@ func (x *LogCommand_SetQuota) String() string {
 func (*LogCommand_SetQuota) ProtoMessage() {}
 
 func (x *LogCommand_SetQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[29]
+	mi := &file_fletch_v1_replica_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2983,7 +2832,7 @@ func (x *LogCommand_SetQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_SetQuota.ProtoReflect.Descriptor instead.
 func (*LogCommand_SetQuota) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 20}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2, 21}
 }
 
 func (x *LogCommand_SetQuota) GetQuota() *Quota {
@@ -3017,7 +2866,7 @@ type LogCommand_RevokeToken struct {
 
 func (x *LogCommand_RevokeToken) Reset() {
 	*x = LogCommand_RevokeToken{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[30]
+	mi := &file_fletch_v1_replica_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3029,7 +2878,7 @@ func (x *LogCommand_RevokeToken) String() string {
 func (*LogCommand_RevokeToken) ProtoMessage() {}
 
 func (x *LogCommand_RevokeToken) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[30]
+	mi := &file_fletch_v1_replica_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3042,7 +2891,7 @@ func (x *LogCommand_RevokeToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_RevokeToken.ProtoReflect.Descriptor instead.
 func (*LogCommand_RevokeToken) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{1, 21}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{2, 22}
 }
 
 func (x *LogCommand_RevokeToken) GetId() string {
@@ -3062,16 +2911,13 @@ func (x *LogCommand_RevokeToken) GetUser() string {
 type SnapshotRecord_Head struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Epoch         uint64                 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	Version       uint32                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"` // as in a note
-	LaterVersion  uint32                 `protobuf:"varint,3,opt,name=later_version,json=laterVersion,proto3" json:"later_version,omitempty"`
-	LatestVersion uint32                 `protobuf:"varint,4,opt,name=latest_version,json=latestVersion,proto3" json:"latest_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SnapshotRecord_Head) Reset() {
 	*x = SnapshotRecord_Head{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[31]
+	mi := &file_fletch_v1_replica_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3083,7 +2929,7 @@ func (x *SnapshotRecord_Head) String() string {
 func (*SnapshotRecord_Head) ProtoMessage() {}
 
 func (x *SnapshotRecord_Head) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[31]
+	mi := &file_fletch_v1_replica_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3096,33 +2942,12 @@ func (x *SnapshotRecord_Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Head.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Head) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 0}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{8, 0}
 }
 
 func (x *SnapshotRecord_Head) GetEpoch() uint64 {
 	if x != nil {
 		return x.Epoch
-	}
-	return 0
-}
-
-func (x *SnapshotRecord_Head) GetVersion() uint32 {
-	if x != nil {
-		return x.Version
-	}
-	return 0
-}
-
-func (x *SnapshotRecord_Head) GetLaterVersion() uint32 {
-	if x != nil {
-		return x.LaterVersion
-	}
-	return 0
-}
-
-func (x *SnapshotRecord_Head) GetLatestVersion() uint32 {
-	if x != nil {
-		return x.LatestVersion
 	}
 	return 0
 }
@@ -3141,7 +2966,7 @@ type SnapshotRecord_Worker struct {
 
 func (x *SnapshotRecord_Worker) Reset() {
 	*x = SnapshotRecord_Worker{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[32]
+	mi := &file_fletch_v1_replica_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3153,7 +2978,7 @@ func (x *SnapshotRecord_Worker) String() string {
 func (*SnapshotRecord_Worker) ProtoMessage() {}
 
 func (x *SnapshotRecord_Worker) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[32]
+	mi := &file_fletch_v1_replica_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3166,7 +2991,7 @@ func (x *SnapshotRecord_Worker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Worker.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Worker) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 1}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{8, 1}
 }
 
 func (x *SnapshotRecord_Worker) GetId() string {
@@ -3223,7 +3048,7 @@ type SnapshotRecord_Audit struct {
 
 func (x *SnapshotRecord_Audit) Reset() {
 	*x = SnapshotRecord_Audit{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[33]
+	mi := &file_fletch_v1_replica_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3235,7 +3060,7 @@ func (x *SnapshotRecord_Audit) String() string {
 func (*SnapshotRecord_Audit) ProtoMessage() {}
 
 func (x *SnapshotRecord_Audit) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[33]
+	mi := &file_fletch_v1_replica_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3248,7 +3073,7 @@ func (x *SnapshotRecord_Audit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Audit.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Audit) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 2}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{8, 2}
 }
 
 func (x *SnapshotRecord_Audit) GetUser() string {
@@ -3301,9 +3126,9 @@ type SnapshotRecord_Job struct {
 	Quarantined []*SnapshotRecord_Quarantined `protobuf:"bytes,16,rep,name=quarantined,proto3" json:"quarantined,omitempty"`
 	Program     string                        `protobuf:"bytes,17,opt,name=program,proto3" json:"program,omitempty"`
 	Protocol    uint32                        `protobuf:"varint,18,opt,name=protocol,proto3" json:"protocol,omitempty"`
-	Environment *ReplicatedEnvironment        `protobuf:"bytes,19,opt,name=environment,proto3" json:"environment,omitempty"` // only in job_with_protocol and job_with_plan
-	Unlisted    bool                          `protobuf:"varint,20,opt,name=unlisted,proto3" json:"unlisted,omitempty"`      // likewise
-	Replans     int32                         `protobuf:"varint,21,opt,name=replans,proto3" json:"replans,omitempty"`        // likewise
+	Environment *ReplicatedEnvironment        `protobuf:"bytes,19,opt,name=environment,proto3" json:"environment,omitempty"`
+	Unlisted    bool                          `protobuf:"varint,20,opt,name=unlisted,proto3" json:"unlisted,omitempty"`
+	Replans     int32                         `protobuf:"varint,21,opt,name=replans,proto3" json:"replans,omitempty"`
 	Leftovers   bool                          `protobuf:"varint,22,opt,name=leftovers,proto3" json:"leftovers,omitempty"`
 	Moves       int32                         `protobuf:"varint,27,opt,name=moves,proto3" json:"moves,omitempty"`
 	// Of a job with checkpoints or loops:
@@ -3311,8 +3136,8 @@ type SnapshotRecord_Job struct {
 	Resets   int32                  `protobuf:"varint,24,opt,name=resets,proto3" json:"resets,omitempty"`
 	Restarts int32                  `protobuf:"varint,25,opt,name=restarts,proto3" json:"restarts,omitempty"`
 	Loops    []*SnapshotRecord_Loop `protobuf:"bytes,26,rep,name=loops,proto3" json:"loops,omitempty"`
-	Plan     *JobPlan               `protobuf:"bytes,28,opt,name=plan,proto3" json:"plan,omitempty"` // without its stages, which have their own records; absent for a legacy job
-	// Of a job that has succeeded, since 1.9:
+	Plan     *JobPlan               `protobuf:"bytes,28,opt,name=plan,proto3" json:"plan,omitempty"` // without its stages, which have their own records
+	// Of an ended job:
 	CpuNanos      int64 `protobuf:"varint,40,opt,name=cpu_nanos,json=cpuNanos,proto3" json:"cpu_nanos,omitempty"`
 	PeakBytes     int64 `protobuf:"varint,41,opt,name=peak_bytes,json=peakBytes,proto3" json:"peak_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3321,7 +3146,7 @@ type SnapshotRecord_Job struct {
 
 func (x *SnapshotRecord_Job) Reset() {
 	*x = SnapshotRecord_Job{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[34]
+	mi := &file_fletch_v1_replica_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3333,7 +3158,7 @@ func (x *SnapshotRecord_Job) String() string {
 func (*SnapshotRecord_Job) ProtoMessage() {}
 
 func (x *SnapshotRecord_Job) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[34]
+	mi := &file_fletch_v1_replica_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3346,7 +3171,7 @@ func (x *SnapshotRecord_Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Job.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Job) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 3}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{8, 3}
 }
 
 func (x *SnapshotRecord_Job) GetId() string {
@@ -3576,7 +3401,7 @@ type SnapshotRecord_Loop struct {
 
 func (x *SnapshotRecord_Loop) Reset() {
 	*x = SnapshotRecord_Loop{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[35]
+	mi := &file_fletch_v1_replica_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3588,7 +3413,7 @@ func (x *SnapshotRecord_Loop) String() string {
 func (*SnapshotRecord_Loop) ProtoMessage() {}
 
 func (x *SnapshotRecord_Loop) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[35]
+	mi := &file_fletch_v1_replica_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3601,7 +3426,7 @@ func (x *SnapshotRecord_Loop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Loop.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Loop) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 4}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{8, 4}
 }
 
 func (x *SnapshotRecord_Loop) GetHead() int32 {
@@ -3682,7 +3507,7 @@ type SnapshotRecord_LoopState struct {
 
 func (x *SnapshotRecord_LoopState) Reset() {
 	*x = SnapshotRecord_LoopState{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[36]
+	mi := &file_fletch_v1_replica_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3694,7 +3519,7 @@ func (x *SnapshotRecord_LoopState) String() string {
 func (*SnapshotRecord_LoopState) ProtoMessage() {}
 
 func (x *SnapshotRecord_LoopState) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[36]
+	mi := &file_fletch_v1_replica_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3707,7 +3532,7 @@ func (x *SnapshotRecord_LoopState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_LoopState.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_LoopState) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 5}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{8, 5}
 }
 
 func (x *SnapshotRecord_LoopState) GetRound() int32 {
@@ -3770,7 +3595,7 @@ type SnapshotRecord_Quarantined struct {
 
 func (x *SnapshotRecord_Quarantined) Reset() {
 	*x = SnapshotRecord_Quarantined{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[37]
+	mi := &file_fletch_v1_replica_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3782,7 +3607,7 @@ func (x *SnapshotRecord_Quarantined) String() string {
 func (*SnapshotRecord_Quarantined) ProtoMessage() {}
 
 func (x *SnapshotRecord_Quarantined) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[37]
+	mi := &file_fletch_v1_replica_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3795,7 +3620,7 @@ func (x *SnapshotRecord_Quarantined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Quarantined.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Quarantined) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 6}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{8, 6}
 }
 
 func (x *SnapshotRecord_Quarantined) GetStage() int32 {
@@ -3823,13 +3648,14 @@ type SnapshotRecord_Event struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	AtUnixNanos   int64                  `protobuf:"varint,1,opt,name=at_unix_nanos,json=atUnixNanos,proto3" json:"at_unix_nanos,omitempty"`
 	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	Incident      *LogCommand_Incident   `protobuf:"bytes,3,opt,name=incident,proto3" json:"incident,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SnapshotRecord_Event) Reset() {
 	*x = SnapshotRecord_Event{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[38]
+	mi := &file_fletch_v1_replica_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3841,7 +3667,7 @@ func (x *SnapshotRecord_Event) String() string {
 func (*SnapshotRecord_Event) ProtoMessage() {}
 
 func (x *SnapshotRecord_Event) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[38]
+	mi := &file_fletch_v1_replica_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3854,7 +3680,7 @@ func (x *SnapshotRecord_Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Event.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Event) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 7}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{8, 7}
 }
 
 func (x *SnapshotRecord_Event) GetAtUnixNanos() int64 {
@@ -3871,6 +3697,13 @@ func (x *SnapshotRecord_Event) GetText() string {
 	return ""
 }
 
+func (x *SnapshotRecord_Event) GetIncident() *LogCommand_Incident {
+	if x != nil {
+		return x.Incident
+	}
+	return nil
+}
+
 type SnapshotRecord_Output struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Sink          int32                  `protobuf:"varint,1,opt,name=sink,proto3" json:"sink,omitempty"`
@@ -3883,7 +3716,7 @@ type SnapshotRecord_Output struct {
 
 func (x *SnapshotRecord_Output) Reset() {
 	*x = SnapshotRecord_Output{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[39]
+	mi := &file_fletch_v1_replica_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3895,7 +3728,7 @@ func (x *SnapshotRecord_Output) String() string {
 func (*SnapshotRecord_Output) ProtoMessage() {}
 
 func (x *SnapshotRecord_Output) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[39]
+	mi := &file_fletch_v1_replica_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3908,7 +3741,7 @@ func (x *SnapshotRecord_Output) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Output.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Output) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 8}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{8, 8}
 }
 
 func (x *SnapshotRecord_Output) GetSink() int32 {
@@ -3947,14 +3780,14 @@ type SnapshotRecord_Failure struct {
 	Message       string                 `protobuf:"bytes,4,opt,name=message,proto3" json:"message,omitempty"`
 	AtUnixNanos   int64                  `protobuf:"varint,5,opt,name=at_unix_nanos,json=atUnixNanos,proto3" json:"at_unix_nanos,omitempty"`
 	ExceededBytes int64                  `protobuf:"varint,6,opt,name=exceeded_bytes,json=exceededBytes,proto3" json:"exceeded_bytes,omitempty"`
-	Ending        uint32                 `protobuf:"varint,7,opt,name=ending,proto3" json:"ending,omitempty"` // state.Ending, since 1.10
+	Ending        uint32                 `protobuf:"varint,7,opt,name=ending,proto3" json:"ending,omitempty"` // state.Ending
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SnapshotRecord_Failure) Reset() {
 	*x = SnapshotRecord_Failure{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[40]
+	mi := &file_fletch_v1_replica_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3966,7 +3799,7 @@ func (x *SnapshotRecord_Failure) String() string {
 func (*SnapshotRecord_Failure) ProtoMessage() {}
 
 func (x *SnapshotRecord_Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[40]
+	mi := &file_fletch_v1_replica_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3979,7 +3812,7 @@ func (x *SnapshotRecord_Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Failure.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Failure) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 9}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{8, 9}
 }
 
 func (x *SnapshotRecord_Failure) GetAttempt() *ReplicatedAttempt {
@@ -4046,14 +3879,14 @@ type SnapshotRecord_Stage struct {
 	FirstAttempt      int32                  `protobuf:"varint,12,opt,name=first_attempt,json=firstAttempt,proto3" json:"first_attempt,omitempty"`
 	EarlierTasks      int64                  `protobuf:"varint,13,opt,name=earlier_tasks,json=earlierTasks,proto3" json:"earlier_tasks,omitempty"`
 	EarlierNanos      int64                  `protobuf:"varint,14,opt,name=earlier_nanos,json=earlierNanos,proto3" json:"earlier_nanos,omitempty"`
-	Spec              *StageSpec             `protobuf:"bytes,15,opt,name=spec,proto3" json:"spec,omitempty"` // absent for a legacy job
+	Spec              *StageSpec             `protobuf:"bytes,15,opt,name=spec,proto3" json:"spec,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
 
 func (x *SnapshotRecord_Stage) Reset() {
 	*x = SnapshotRecord_Stage{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[41]
+	mi := &file_fletch_v1_replica_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4065,7 +3898,7 @@ func (x *SnapshotRecord_Stage) String() string {
 func (*SnapshotRecord_Stage) ProtoMessage() {}
 
 func (x *SnapshotRecord_Stage) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[41]
+	mi := &file_fletch_v1_replica_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4078,7 +3911,7 @@ func (x *SnapshotRecord_Stage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Stage.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Stage) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 10}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{8, 10}
 }
 
 func (x *SnapshotRecord_Stage) GetStage() *Stage {
@@ -4190,7 +4023,7 @@ type SnapshotRecord_Exchange struct {
 
 func (x *SnapshotRecord_Exchange) Reset() {
 	*x = SnapshotRecord_Exchange{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[42]
+	mi := &file_fletch_v1_replica_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4202,7 +4035,7 @@ func (x *SnapshotRecord_Exchange) String() string {
 func (*SnapshotRecord_Exchange) ProtoMessage() {}
 
 func (x *SnapshotRecord_Exchange) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[42]
+	mi := &file_fletch_v1_replica_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4215,7 +4048,7 @@ func (x *SnapshotRecord_Exchange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Exchange.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Exchange) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 11}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{8, 11}
 }
 
 func (x *SnapshotRecord_Exchange) GetNode() int32 {
@@ -4241,7 +4074,7 @@ type SnapshotRecord_Tasks struct {
 
 func (x *SnapshotRecord_Tasks) Reset() {
 	*x = SnapshotRecord_Tasks{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[43]
+	mi := &file_fletch_v1_replica_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4253,7 +4086,7 @@ func (x *SnapshotRecord_Tasks) String() string {
 func (*SnapshotRecord_Tasks) ProtoMessage() {}
 
 func (x *SnapshotRecord_Tasks) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[43]
+	mi := &file_fletch_v1_replica_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4266,7 +4099,7 @@ func (x *SnapshotRecord_Tasks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Tasks.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Tasks) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 12}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{8, 12}
 }
 
 func (x *SnapshotRecord_Tasks) GetTasks() []*SnapshotRecord_Task {
@@ -4298,7 +4131,7 @@ type SnapshotRecord_Task struct {
 
 func (x *SnapshotRecord_Task) Reset() {
 	*x = SnapshotRecord_Task{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[44]
+	mi := &file_fletch_v1_replica_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4310,7 +4143,7 @@ func (x *SnapshotRecord_Task) String() string {
 func (*SnapshotRecord_Task) ProtoMessage() {}
 
 func (x *SnapshotRecord_Task) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[44]
+	mi := &file_fletch_v1_replica_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4323,7 +4156,7 @@ func (x *SnapshotRecord_Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Task.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Task) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 13}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{8, 13}
 }
 
 func (x *SnapshotRecord_Task) GetTask() *Task {
@@ -4434,7 +4267,7 @@ type SnapshotRecord_Holder struct {
 
 func (x *SnapshotRecord_Holder) Reset() {
 	*x = SnapshotRecord_Holder{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[45]
+	mi := &file_fletch_v1_replica_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4446,7 +4279,7 @@ func (x *SnapshotRecord_Holder) String() string {
 func (*SnapshotRecord_Holder) ProtoMessage() {}
 
 func (x *SnapshotRecord_Holder) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[45]
+	mi := &file_fletch_v1_replica_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4459,7 +4292,7 @@ func (x *SnapshotRecord_Holder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Holder.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Holder) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 14}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{8, 14}
 }
 
 func (x *SnapshotRecord_Holder) GetWorker() string {
@@ -4486,7 +4319,7 @@ type SnapshotRecord_End struct {
 
 func (x *SnapshotRecord_End) Reset() {
 	*x = SnapshotRecord_End{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[46]
+	mi := &file_fletch_v1_replica_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4498,7 +4331,7 @@ func (x *SnapshotRecord_End) String() string {
 func (*SnapshotRecord_End) ProtoMessage() {}
 
 func (x *SnapshotRecord_End) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[46]
+	mi := &file_fletch_v1_replica_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4511,7 +4344,7 @@ func (x *SnapshotRecord_End) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_End.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_End) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{7, 15}
+	return file_fletch_v1_replica_proto_rawDescGZIP(), []int{8, 15}
 }
 
 func (x *SnapshotRecord_End) GetRecords() uint64 {
@@ -4525,9 +4358,14 @@ var File_fletch_v1_replica_proto protoreflect.FileDescriptor
 
 const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\n" +
-	"\x17fletch/v1/replica.proto\x12\tfletch.v1\x1a\x15fletch/v1/graph.proto\x1a\x14fletch/v1/plan.proto\"=\n" +
+	"\x17fletch/v1/replica.proto\x12\tfletch.v1\x1a\x15fletch/v1/graph.proto\x1a\x14fletch/v1/plan.proto\"r\n" +
 	"\bLogEntry\x121\n" +
-	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xd9(\n" +
+	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\x123\n" +
+	"\bmigrated\x18\x02 \x01(\v2\x17.fletch.v1.MigratedPartR\bmigrated\"H\n" +
+	"\fMigratedPart\x12\x10\n" +
+	"\x03try\x18\x01 \x01(\x06R\x03try\x12\x12\n" +
+	"\x04data\x18\x02 \x01(\fR\x04data\x12\x12\n" +
+	"\x04last\x18\x03 \x01(\bR\x04last\"\xac#\n" +
 	"\n" +
 	"LogCommand\x126\n" +
 	"\x06submit\x18\x01 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x06submit\x120\n" +
@@ -4543,23 +4381,17 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	" \x01(\v2\x1a.fletch.v1.LogCommand.LoseH\x00R\x04lose\x123\n" +
 	"\x05audit\x18\v \x01(\v2\x1b.fletch.v1.LogCommand.AuditH\x00R\x05audit\x120\n" +
 	"\x04note\x18\f \x01(\v2\x1a.fletch.v1.LogCommand.NoteH\x00R\x04note\x126\n" +
-	"\x06expire\x18\r \x01(\v2\x1c.fletch.v1.LogCommand.ExpireH\x00R\x06expire\x12N\n" +
-	"\x13submit_with_program\x18\x0e \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x11submitWithProgram\x12N\n" +
-	"\x13submit_with_lookups\x18\x10 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x11submitWithLookups\x12/\n" +
+	"\x06expire\x18\r \x01(\v2\x1c.fletch.v1.LogCommand.ExpireH\x00R\x06expire\x12/\n" +
 	"\tadd_token\x18\x11 \x01(\v2\x10.fletch.v1.TokenH\x00R\baddToken\x12F\n" +
-	"\frevoke_token\x18\x12 \x01(\v2!.fletch.v1.LogCommand.RevokeTokenH\x00R\vrevokeToken\x12N\n" +
-	"\x13submit_with_filters\x18\x13 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x11submitWithFilters\x12P\n" +
-	"\x14submit_with_protocol\x18\x14 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x12submitWithProtocol\x126\n" +
+	"\frevoke_token\x18\x12 \x01(\v2!.fletch.v1.LogCommand.RevokeTokenH\x00R\vrevokeToken\x126\n" +
 	"\x06reseal\x18\x15 \x01(\v2\x1c.fletch.v1.LogCommand.ResealH\x00R\x06reseal\x126\n" +
-	"\x06listed\x18\x16 \x01(\v2\x1c.fletch.v1.LogCommand.ListedH\x00R\x06listed\x126\n" +
-	"\x06replan\x18\x17 \x01(\v2\x1c.fletch.v1.LogCommand.ReplanH\x00R\x06replan\x120\n" +
+	"\x06listed\x18\x16 \x01(\v2\x1c.fletch.v1.LogCommand.ListedH\x00R\x06listed\x120\n" +
 	"\x04move\x18\x18 \x01(\v2\x1a.fletch.v1.LogCommand.MoveH\x00R\x04move\x129\n" +
-	"\arecover\x18\x19 \x01(\v2\x1d.fletch.v1.LogCommand.RecoverH\x00R\arecover\x12H\n" +
-	"\x10submit_with_plan\x18\x1a \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x0esubmitWithPlan\x12=\n" +
-	"\tset_quota\x18\x1b \x01(\v2\x1e.fletch.v1.LogCommand.SetQuotaH\x00R\bsetQuota\x12P\n" +
-	"\x14submit_with_version4\x18\x1c \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x12submitWithVersion4\x12P\n" +
-	"\x14submit_with_version5\x18\x1d \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x12submitWithVersion5\x12\"\n" +
-	"\rat_unix_nanos\x18\x0f \x01(\x03R\vatUnixNanos\x1a\xc2\x03\n" +
+	"\arecover\x18\x19 \x01(\v2\x1d.fletch.v1.LogCommand.RecoverH\x00R\arecover\x12=\n" +
+	"\tset_quota\x18\x1b \x01(\v2\x1e.fletch.v1.LogCommand.SetQuotaH\x00R\bsetQuota\x129\n" +
+	"\acleaned\x18\x1e \x01(\v2\x1d.fletch.v1.LogCommand.CleanedH\x00R\acleaned\x120\n" +
+	"\x04used\x18\x1f \x01(\v2\x1a.fletch.v1.LogCommand.UsedH\x00R\x04used\x12\"\n" +
+	"\rat_unix_nanos\x18\x0f \x01(\x03R\vatUnixNanos\x1a\xae\x03\n" +
 	"\x06Submit\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12&\n" +
 	"\x05graph\x18\x02 \x01(\v2\x10.fletch.v1.GraphR\x05graph\x12-\n" +
@@ -4569,21 +4401,15 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\x04args\x18\x06 \x03(\fR\x04args\x12\x12\n" +
 	"\x04user\x18\a \x01(\tR\x04user\x12\x18\n" +
 	"\aprogram\x18\b \x01(\tR\aprogram\x12\x1a\n" +
-	"\bprotocol\x18\t \x01(\rR\bprotocol\x12\x18\n" +
-	"\alookups\x18\n" +
-	" \x01(\bR\alookups\x12B\n" +
+	"\bprotocol\x18\t \x01(\rR\bprotocol\x12B\n" +
 	"\venvironment\x18\v \x01(\v2 .fletch.v1.ReplicatedEnvironmentR\venvironment\x12\x1a\n" +
 	"\bunlisted\x18\f \x01(\bR\bunlisted\x12&\n" +
-	"\x04plan\x18\r \x01(\v2\x12.fletch.v1.JobPlanR\x04plan\x1ap\n" +
+	"\x04plan\x18\r \x01(\v2\x12.fletch.v1.JobPlanR\x04planJ\x04\b\n" +
+	"\x10\v\x1ap\n" +
 	"\x06Listed\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12,\n" +
 	"\alisting\x18\x02 \x01(\v2\x12.fletch.v1.ListingR\alisting\x12&\n" +
-	"\x04plan\x18\x03 \x01(\v2\x12.fletch.v1.JobPlanR\x04plan\x1ay\n" +
-	"\x06Replan\x12\x10\n" +
-	"\x03job\x18\x01 \x01(\tR\x03job\x12-\n" +
-	"\x06splits\x18\x02 \x01(\v2\x15.fletch.v1.NodeSplitsR\x06splits\x12\x16\n" +
-	"\x06number\x18\x03 \x01(\x05R\x06number\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason\x1a\xba\x01\n" +
+	"\x04plan\x18\x03 \x01(\v2\x12.fletch.v1.JobPlanR\x04plan\x1a\xba\x01\n" +
 	"\x04Move\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x128\n" +
 	"\battempts\x18\x02 \x03(\v2\x1c.fletch.v1.ReplicatedAttemptR\battempts\x124\n" +
@@ -4595,13 +4421,12 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\x04user\x18\x03 \x01(\tR\x04user\x1a2\n" +
 	"\x06Reseal\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x16\n" +
-	"\x06sealed\x18\x02 \x03(\fR\x06sealed\x1a\x9a\x01\n" +
+	"\x06sealed\x18\x02 \x03(\fR\x06sealed\x1ay\n" +
 	"\x04Plan\x12\x10\n" +
-	"\x03job\x18\x01 \x01(\tR\x03job\x12%\n" +
-	"\x05tasks\x18\x02 \x03(\v2\x0f.fletch.v1.TaskR\x05tasks\x12\x12\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04skip\x18\x03 \x03(\x05R\x04skip\x12\x12\n" +
 	"\x04turn\x18\x04 \x01(\x03R\x04turn\x121\n" +
-	"\tdivisions\x18\x05 \x03(\v2\x13.fletch.v1.DivisionR\tdivisions\x1a\xc7\x01\n" +
+	"\tdivisions\x18\x05 \x03(\v2\x13.fletch.v1.DivisionR\tdivisionsJ\x04\b\x02\x10\x03\x1a\xc7\x01\n" +
 	"\x06Commit\x126\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1c.fletch.v1.ReplicatedAttemptR\aattempt\x12)\n" +
 	"\x06result\x18\x02 \x01(\v2\x11.fletch.v1.ResultR\x06result\x12\x16\n" +
@@ -4628,7 +4453,14 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x1b\n" +
 	"\tcpu_nanos\x18\x02 \x01(\x03R\bcpuNanos\x12\x1d\n" +
 	"\n" +
-	"peak_bytes\x18\x03 \x01(\x03R\tpeakBytes\x1aa\n" +
+	"peak_bytes\x18\x03 \x01(\x03R\tpeakBytes\x1aT\n" +
+	"\x04Used\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\x12\x1b\n" +
+	"\tcpu_nanos\x18\x02 \x01(\x03R\bcpuNanos\x12\x1d\n" +
+	"\n" +
+	"peak_bytes\x18\x03 \x01(\x03R\tpeakBytes\x1a\x1b\n" +
+	"\aCleaned\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\x1aa\n" +
 	"\x05Abort\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\rR\x05class\x12\x18\n" +
@@ -4655,17 +4487,13 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\x06worker\x18\x03 \x01(\tR\x06worker\x12\x12\n" +
 	"\x04rows\x18\x04 \x01(\x03R\x04rows\x12\x14\n" +
 	"\x05bytes\x18\x05 \x01(\x03R\x05bytes\x12+\n" +
-	"\x05calls\x18\x06 \x01(\v2\x15.fletch.v1.CallCountsR\x05calls\x1a\x9d\x02\n" +
+	"\x05calls\x18\x06 \x01(\v2\x15.fletch.v1.CallCountsR\x05calls\x1az\n" +
 	"\x04Note\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
-	"\x04text\x18\x02 \x01(\tR\x04text\x12\x18\n" +
-	"\acleaned\x18\x03 \x01(\tR\acleaned\x12\x18\n" +
-	"\aversion\x18\x04 \x01(\rR\aversion\x12#\n" +
-	"\rlater_version\x18\x05 \x01(\rR\flaterVersion\x12%\n" +
-	"\x0elatest_version\x18\n" +
-	" \x01(\rR\rlatestVersion\x123\n" +
-	"\x04used\x18\t \x01(\v2\x1f.fletch.v1.LogCommand.PublishedR\x04used\x12:\n" +
-	"\bincident\x18\v \x01(\v2\x1e.fletch.v1.LogCommand.IncidentR\bincident\x1a\xac\x01\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\x12:\n" +
+	"\bincident\x18\v \x01(\v2\x1e.fletch.v1.LogCommand.IncidentR\bincidentJ\x04\b\x03\x10\x06J\x04\b\t\x10\n" +
+	"J\x04\b\n" +
+	"\x10\v\x1a\xac\x01\n" +
 	"\bIncident\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x14\n" +
 	"\x05stage\x18\x02 \x01(\x05R\x05stage\x12\x16\n" +
@@ -4688,7 +4516,7 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\vRevokeToken\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04userB\t\n" +
-	"\acommand\"\xb9\x01\n" +
+	"\acommandJ\x04\b\x0e\x10\x0fJ\x04\b\x10\x10\x11J\x04\b\x13\x10\x14J\x04\b\x14\x10\x15J\x04\b\x17\x10\x18J\x04\b\x1a\x10\x1bJ\x04\b\x1c\x10\x1dJ\x04\b\x1d\x10\x1e\"\xb9\x01\n" +
 	"\x05Token\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -4729,7 +4557,7 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x18\n" +
 	"\amembers\x18\x03 \x01(\fR\amembers\x12#\n" +
-	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xb2)\n" +
+	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xe3%\n" +
 	"\x0eSnapshotRecord\x124\n" +
 	"\x04head\x18\x01 \x01(\v2\x1e.fletch.v1.SnapshotRecord.HeadH\x00R\x04head\x12:\n" +
 	"\x06worker\x18\x02 \x01(\v2 .fletch.v1.SnapshotRecord.WorkerH\x00R\x06worker\x127\n" +
@@ -4738,22 +4566,13 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\x06splits\x18\x05 \x01(\v2\x15.fletch.v1.NodeSplitsH\x00R\x06splits\x127\n" +
 	"\x05stage\x18\x06 \x01(\v2\x1f.fletch.v1.SnapshotRecord.StageH\x00R\x05stage\x127\n" +
 	"\x05tasks\x18\a \x01(\v2\x1f.fletch.v1.SnapshotRecord.TasksH\x00R\x05tasks\x12@\n" +
-	"\bexchange\x18\b \x01(\v2\".fletch.v1.SnapshotRecord.ExchangeH\x00R\bexchange\x12I\n" +
-	"\x10job_with_program\x18\t \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\x0ejobWithProgram\x12(\n" +
+	"\bexchange\x18\b \x01(\v2\".fletch.v1.SnapshotRecord.ExchangeH\x00R\bexchange\x12(\n" +
 	"\x05token\x18\n" +
-	" \x01(\v2\x10.fletch.v1.TokenH\x00R\x05token\x12I\n" +
-	"\x10job_with_filters\x18\v \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\x0ejobWithFilters\x12K\n" +
-	"\x11job_with_protocol\x18\f \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\x0fjobWithProtocol\x12C\n" +
-	"\rjob_with_plan\x18\r \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\vjobWithPlan\x12(\n" +
+	" \x01(\v2\x10.fletch.v1.TokenH\x00R\x05token\x12(\n" +
 	"\x05quota\x18\x0e \x01(\v2\x10.fletch.v1.QuotaH\x00R\x05quota\x121\n" +
-	"\x03end\x18\x0f \x01(\v2\x1d.fletch.v1.SnapshotRecord.EndH\x00R\x03end\x12K\n" +
-	"\x11job_with_version4\x18\x10 \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\x0fjobWithVersion4\x12K\n" +
-	"\x11job_with_version5\x18\x11 \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\x0fjobWithVersion5\x1a\x82\x01\n" +
+	"\x03end\x18\x0f \x01(\v2\x1d.fletch.v1.SnapshotRecord.EndH\x00R\x03end\x1a\"\n" +
 	"\x04Head\x12\x14\n" +
-	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\rR\aversion\x12#\n" +
-	"\rlater_version\x18\x03 \x01(\rR\flaterVersion\x12%\n" +
-	"\x0elatest_version\x18\x04 \x01(\rR\rlatestVersion\x1a\xab\x01\n" +
+	"\x05epoch\x18\x01 \x01(\x04R\x05epochJ\x04\b\x02\x10\x05\x1a\xab\x01\n" +
 	"\x06Worker\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x18\n" +
@@ -4828,10 +4647,11 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\x04task\x18\x02 \x01(\x05R\x04task\x125\n" +
 	"\n" +
 	"quarantine\x18\x03 \x01(\v2\x15.fletch.v1.QuarantineR\n" +
-	"quarantine\x1a?\n" +
+	"quarantine\x1a{\n" +
 	"\x05Event\x12\"\n" +
 	"\rat_unix_nanos\x18\x01 \x01(\x03R\vatUnixNanos\x12\x12\n" +
-	"\x04text\x18\x02 \x01(\tR\x04text\x1a\\\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\x12:\n" +
+	"\bincident\x18\x03 \x01(\v2\x1e.fletch.v1.LogCommand.IncidentR\bincident\x1a\\\n" +
 	"\x06Output\x12\x12\n" +
 	"\x04sink\x18\x01 \x01(\x05R\x04sink\x12\x14\n" +
 	"\x05parts\x18\x02 \x01(\x05R\x05parts\x12\x12\n" +
@@ -4889,7 +4709,8 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x1a\x1f\n" +
 	"\x03End\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\x04R\arecordsB\b\n" +
-	"\x06record\"\xdb\x02\n" +
+	"\x06recordJ\x04\b\t\x10\n" +
+	"J\x04\b\v\x10\x0eJ\x04\b\x10\x10\x11J\x04\b\x11\x10\x12\"\xdb\x02\n" +
 	"\x05Quota\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x1b\n" +
 	"\x06weight\x18\x02 \x01(\x05H\x00R\x06weight\x88\x01\x01\x12&\n" +
@@ -4919,20 +4740,20 @@ func file_fletch_v1_replica_proto_rawDescGZIP() []byte {
 	return file_fletch_v1_replica_proto_rawDescData
 }
 
-var file_fletch_v1_replica_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
+var file_fletch_v1_replica_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
 var file_fletch_v1_replica_proto_goTypes = []any{
 	(*LogEntry)(nil),                   // 0: fletch.v1.LogEntry
-	(*LogCommand)(nil),                 // 1: fletch.v1.LogCommand
-	(*Token)(nil),                      // 2: fletch.v1.Token
-	(*ReplicatedAttempt)(nil),          // 3: fletch.v1.ReplicatedAttempt
-	(*ReplicatedSettings)(nil),         // 4: fletch.v1.ReplicatedSettings
-	(*ReplicatedEnvironment)(nil),      // 5: fletch.v1.ReplicatedEnvironment
-	(*SnapshotMeta)(nil),               // 6: fletch.v1.SnapshotMeta
-	(*SnapshotRecord)(nil),             // 7: fletch.v1.SnapshotRecord
-	(*Quota)(nil),                      // 8: fletch.v1.Quota
-	(*LogCommand_Submit)(nil),          // 9: fletch.v1.LogCommand.Submit
-	(*LogCommand_Listed)(nil),          // 10: fletch.v1.LogCommand.Listed
-	(*LogCommand_Replan)(nil),          // 11: fletch.v1.LogCommand.Replan
+	(*MigratedPart)(nil),               // 1: fletch.v1.MigratedPart
+	(*LogCommand)(nil),                 // 2: fletch.v1.LogCommand
+	(*Token)(nil),                      // 3: fletch.v1.Token
+	(*ReplicatedAttempt)(nil),          // 4: fletch.v1.ReplicatedAttempt
+	(*ReplicatedSettings)(nil),         // 5: fletch.v1.ReplicatedSettings
+	(*ReplicatedEnvironment)(nil),      // 6: fletch.v1.ReplicatedEnvironment
+	(*SnapshotMeta)(nil),               // 7: fletch.v1.SnapshotMeta
+	(*SnapshotRecord)(nil),             // 8: fletch.v1.SnapshotRecord
+	(*Quota)(nil),                      // 9: fletch.v1.Quota
+	(*LogCommand_Submit)(nil),          // 10: fletch.v1.LogCommand.Submit
+	(*LogCommand_Listed)(nil),          // 11: fletch.v1.LogCommand.Listed
 	(*LogCommand_Move)(nil),            // 12: fletch.v1.LogCommand.Move
 	(*LogCommand_Recover)(nil),         // 13: fletch.v1.LogCommand.Recover
 	(*LogCommand_Reseal)(nil),          // 14: fletch.v1.LogCommand.Reseal
@@ -4941,163 +4762,152 @@ var file_fletch_v1_replica_proto_goTypes = []any{
 	(*LogCommand_Fail)(nil),            // 17: fletch.v1.LogCommand.Fail
 	(*LogCommand_Publish)(nil),         // 18: fletch.v1.LogCommand.Publish
 	(*LogCommand_Published)(nil),       // 19: fletch.v1.LogCommand.Published
-	(*LogCommand_Abort)(nil),           // 20: fletch.v1.LogCommand.Abort
-	(*LogCommand_Cancel)(nil),          // 21: fletch.v1.LogCommand.Cancel
-	(*LogCommand_Register)(nil),        // 22: fletch.v1.LogCommand.Register
-	(*LogCommand_Lose)(nil),            // 23: fletch.v1.LogCommand.Lose
-	(*LogCommand_Ordered)(nil),         // 24: fletch.v1.LogCommand.Ordered
-	(*LogCommand_Note)(nil),            // 25: fletch.v1.LogCommand.Note
-	(*LogCommand_Incident)(nil),        // 26: fletch.v1.LogCommand.Incident
-	(*LogCommand_Expire)(nil),          // 27: fletch.v1.LogCommand.Expire
-	(*LogCommand_Audit)(nil),           // 28: fletch.v1.LogCommand.Audit
-	(*LogCommand_SetQuota)(nil),        // 29: fletch.v1.LogCommand.SetQuota
-	(*LogCommand_RevokeToken)(nil),     // 30: fletch.v1.LogCommand.RevokeToken
-	(*SnapshotRecord_Head)(nil),        // 31: fletch.v1.SnapshotRecord.Head
-	(*SnapshotRecord_Worker)(nil),      // 32: fletch.v1.SnapshotRecord.Worker
-	(*SnapshotRecord_Audit)(nil),       // 33: fletch.v1.SnapshotRecord.Audit
-	(*SnapshotRecord_Job)(nil),         // 34: fletch.v1.SnapshotRecord.Job
-	(*SnapshotRecord_Loop)(nil),        // 35: fletch.v1.SnapshotRecord.Loop
-	(*SnapshotRecord_LoopState)(nil),   // 36: fletch.v1.SnapshotRecord.LoopState
-	(*SnapshotRecord_Quarantined)(nil), // 37: fletch.v1.SnapshotRecord.Quarantined
-	(*SnapshotRecord_Event)(nil),       // 38: fletch.v1.SnapshotRecord.Event
-	(*SnapshotRecord_Output)(nil),      // 39: fletch.v1.SnapshotRecord.Output
-	(*SnapshotRecord_Failure)(nil),     // 40: fletch.v1.SnapshotRecord.Failure
-	(*SnapshotRecord_Stage)(nil),       // 41: fletch.v1.SnapshotRecord.Stage
-	(*SnapshotRecord_Exchange)(nil),    // 42: fletch.v1.SnapshotRecord.Exchange
-	(*SnapshotRecord_Tasks)(nil),       // 43: fletch.v1.SnapshotRecord.Tasks
-	(*SnapshotRecord_Task)(nil),        // 44: fletch.v1.SnapshotRecord.Task
-	(*SnapshotRecord_Holder)(nil),      // 45: fletch.v1.SnapshotRecord.Holder
-	(*SnapshotRecord_End)(nil),         // 46: fletch.v1.SnapshotRecord.End
-	nil,                                // 47: fletch.v1.SnapshotRecord.Job.CountersEntry
-	nil,                                // 48: fletch.v1.SnapshotRecord.LoopState.CountersEntry
-	(*NodeSplits)(nil),                 // 49: fletch.v1.NodeSplits
-	(*Graph)(nil),                      // 50: fletch.v1.Graph
-	(*JobPlan)(nil),                    // 51: fletch.v1.JobPlan
-	(*Listing)(nil),                    // 52: fletch.v1.Listing
-	(*Task)(nil),                       // 53: fletch.v1.Task
-	(*Division)(nil),                   // 54: fletch.v1.Division
-	(*Result)(nil),                     // 55: fletch.v1.Result
-	(*Split)(nil),                      // 56: fletch.v1.Split
-	(*CallCounts)(nil),                 // 57: fletch.v1.CallCounts
-	(*Part)(nil),                       // 58: fletch.v1.Part
-	(*Quarantine)(nil),                 // 59: fletch.v1.Quarantine
-	(*Stage)(nil),                      // 60: fletch.v1.Stage
-	(*Metrics)(nil),                    // 61: fletch.v1.Metrics
-	(*Skew)(nil),                       // 62: fletch.v1.Skew
-	(*StageSpec)(nil),                  // 63: fletch.v1.StageSpec
-	(*Checksum)(nil),                   // 64: fletch.v1.Checksum
+	(*LogCommand_Used)(nil),            // 20: fletch.v1.LogCommand.Used
+	(*LogCommand_Cleaned)(nil),         // 21: fletch.v1.LogCommand.Cleaned
+	(*LogCommand_Abort)(nil),           // 22: fletch.v1.LogCommand.Abort
+	(*LogCommand_Cancel)(nil),          // 23: fletch.v1.LogCommand.Cancel
+	(*LogCommand_Register)(nil),        // 24: fletch.v1.LogCommand.Register
+	(*LogCommand_Lose)(nil),            // 25: fletch.v1.LogCommand.Lose
+	(*LogCommand_Ordered)(nil),         // 26: fletch.v1.LogCommand.Ordered
+	(*LogCommand_Note)(nil),            // 27: fletch.v1.LogCommand.Note
+	(*LogCommand_Incident)(nil),        // 28: fletch.v1.LogCommand.Incident
+	(*LogCommand_Expire)(nil),          // 29: fletch.v1.LogCommand.Expire
+	(*LogCommand_Audit)(nil),           // 30: fletch.v1.LogCommand.Audit
+	(*LogCommand_SetQuota)(nil),        // 31: fletch.v1.LogCommand.SetQuota
+	(*LogCommand_RevokeToken)(nil),     // 32: fletch.v1.LogCommand.RevokeToken
+	(*SnapshotRecord_Head)(nil),        // 33: fletch.v1.SnapshotRecord.Head
+	(*SnapshotRecord_Worker)(nil),      // 34: fletch.v1.SnapshotRecord.Worker
+	(*SnapshotRecord_Audit)(nil),       // 35: fletch.v1.SnapshotRecord.Audit
+	(*SnapshotRecord_Job)(nil),         // 36: fletch.v1.SnapshotRecord.Job
+	(*SnapshotRecord_Loop)(nil),        // 37: fletch.v1.SnapshotRecord.Loop
+	(*SnapshotRecord_LoopState)(nil),   // 38: fletch.v1.SnapshotRecord.LoopState
+	(*SnapshotRecord_Quarantined)(nil), // 39: fletch.v1.SnapshotRecord.Quarantined
+	(*SnapshotRecord_Event)(nil),       // 40: fletch.v1.SnapshotRecord.Event
+	(*SnapshotRecord_Output)(nil),      // 41: fletch.v1.SnapshotRecord.Output
+	(*SnapshotRecord_Failure)(nil),     // 42: fletch.v1.SnapshotRecord.Failure
+	(*SnapshotRecord_Stage)(nil),       // 43: fletch.v1.SnapshotRecord.Stage
+	(*SnapshotRecord_Exchange)(nil),    // 44: fletch.v1.SnapshotRecord.Exchange
+	(*SnapshotRecord_Tasks)(nil),       // 45: fletch.v1.SnapshotRecord.Tasks
+	(*SnapshotRecord_Task)(nil),        // 46: fletch.v1.SnapshotRecord.Task
+	(*SnapshotRecord_Holder)(nil),      // 47: fletch.v1.SnapshotRecord.Holder
+	(*SnapshotRecord_End)(nil),         // 48: fletch.v1.SnapshotRecord.End
+	nil,                                // 49: fletch.v1.SnapshotRecord.Job.CountersEntry
+	nil,                                // 50: fletch.v1.SnapshotRecord.LoopState.CountersEntry
+	(*NodeSplits)(nil),                 // 51: fletch.v1.NodeSplits
+	(*Graph)(nil),                      // 52: fletch.v1.Graph
+	(*JobPlan)(nil),                    // 53: fletch.v1.JobPlan
+	(*Listing)(nil),                    // 54: fletch.v1.Listing
+	(*Division)(nil),                   // 55: fletch.v1.Division
+	(*Result)(nil),                     // 56: fletch.v1.Result
+	(*Split)(nil),                      // 57: fletch.v1.Split
+	(*CallCounts)(nil),                 // 58: fletch.v1.CallCounts
+	(*Part)(nil),                       // 59: fletch.v1.Part
+	(*Quarantine)(nil),                 // 60: fletch.v1.Quarantine
+	(*Stage)(nil),                      // 61: fletch.v1.Stage
+	(*Metrics)(nil),                    // 62: fletch.v1.Metrics
+	(*Skew)(nil),                       // 63: fletch.v1.Skew
+	(*StageSpec)(nil),                  // 64: fletch.v1.StageSpec
+	(*Task)(nil),                       // 65: fletch.v1.Task
+	(*Checksum)(nil),                   // 66: fletch.v1.Checksum
 }
 var file_fletch_v1_replica_proto_depIdxs = []int32{
-	1,   // 0: fletch.v1.LogEntry.commands:type_name -> fletch.v1.LogCommand
-	9,   // 1: fletch.v1.LogCommand.submit:type_name -> fletch.v1.LogCommand.Submit
-	15,  // 2: fletch.v1.LogCommand.plan:type_name -> fletch.v1.LogCommand.Plan
-	16,  // 3: fletch.v1.LogCommand.commit:type_name -> fletch.v1.LogCommand.Commit
-	17,  // 4: fletch.v1.LogCommand.fail:type_name -> fletch.v1.LogCommand.Fail
-	18,  // 5: fletch.v1.LogCommand.publish:type_name -> fletch.v1.LogCommand.Publish
-	19,  // 6: fletch.v1.LogCommand.published:type_name -> fletch.v1.LogCommand.Published
-	20,  // 7: fletch.v1.LogCommand.abort:type_name -> fletch.v1.LogCommand.Abort
-	21,  // 8: fletch.v1.LogCommand.cancel:type_name -> fletch.v1.LogCommand.Cancel
-	22,  // 9: fletch.v1.LogCommand.register:type_name -> fletch.v1.LogCommand.Register
-	23,  // 10: fletch.v1.LogCommand.lose:type_name -> fletch.v1.LogCommand.Lose
-	28,  // 11: fletch.v1.LogCommand.audit:type_name -> fletch.v1.LogCommand.Audit
-	25,  // 12: fletch.v1.LogCommand.note:type_name -> fletch.v1.LogCommand.Note
-	27,  // 13: fletch.v1.LogCommand.expire:type_name -> fletch.v1.LogCommand.Expire
-	9,   // 14: fletch.v1.LogCommand.submit_with_program:type_name -> fletch.v1.LogCommand.Submit
-	9,   // 15: fletch.v1.LogCommand.submit_with_lookups:type_name -> fletch.v1.LogCommand.Submit
-	2,   // 16: fletch.v1.LogCommand.add_token:type_name -> fletch.v1.Token
-	30,  // 17: fletch.v1.LogCommand.revoke_token:type_name -> fletch.v1.LogCommand.RevokeToken
-	9,   // 18: fletch.v1.LogCommand.submit_with_filters:type_name -> fletch.v1.LogCommand.Submit
-	9,   // 19: fletch.v1.LogCommand.submit_with_protocol:type_name -> fletch.v1.LogCommand.Submit
-	14,  // 20: fletch.v1.LogCommand.reseal:type_name -> fletch.v1.LogCommand.Reseal
-	10,  // 21: fletch.v1.LogCommand.listed:type_name -> fletch.v1.LogCommand.Listed
-	11,  // 22: fletch.v1.LogCommand.replan:type_name -> fletch.v1.LogCommand.Replan
-	12,  // 23: fletch.v1.LogCommand.move:type_name -> fletch.v1.LogCommand.Move
-	13,  // 24: fletch.v1.LogCommand.recover:type_name -> fletch.v1.LogCommand.Recover
-	9,   // 25: fletch.v1.LogCommand.submit_with_plan:type_name -> fletch.v1.LogCommand.Submit
-	29,  // 26: fletch.v1.LogCommand.set_quota:type_name -> fletch.v1.LogCommand.SetQuota
-	9,   // 27: fletch.v1.LogCommand.submit_with_version4:type_name -> fletch.v1.LogCommand.Submit
-	9,   // 28: fletch.v1.LogCommand.submit_with_version5:type_name -> fletch.v1.LogCommand.Submit
-	31,  // 29: fletch.v1.SnapshotRecord.head:type_name -> fletch.v1.SnapshotRecord.Head
-	32,  // 30: fletch.v1.SnapshotRecord.worker:type_name -> fletch.v1.SnapshotRecord.Worker
-	33,  // 31: fletch.v1.SnapshotRecord.audit:type_name -> fletch.v1.SnapshotRecord.Audit
-	34,  // 32: fletch.v1.SnapshotRecord.job:type_name -> fletch.v1.SnapshotRecord.Job
-	49,  // 33: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
-	41,  // 34: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
-	43,  // 35: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
-	42,  // 36: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
-	34,  // 37: fletch.v1.SnapshotRecord.job_with_program:type_name -> fletch.v1.SnapshotRecord.Job
-	2,   // 38: fletch.v1.SnapshotRecord.token:type_name -> fletch.v1.Token
-	34,  // 39: fletch.v1.SnapshotRecord.job_with_filters:type_name -> fletch.v1.SnapshotRecord.Job
-	34,  // 40: fletch.v1.SnapshotRecord.job_with_protocol:type_name -> fletch.v1.SnapshotRecord.Job
-	34,  // 41: fletch.v1.SnapshotRecord.job_with_plan:type_name -> fletch.v1.SnapshotRecord.Job
-	8,   // 42: fletch.v1.SnapshotRecord.quota:type_name -> fletch.v1.Quota
-	46,  // 43: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
-	34,  // 44: fletch.v1.SnapshotRecord.job_with_version4:type_name -> fletch.v1.SnapshotRecord.Job
-	34,  // 45: fletch.v1.SnapshotRecord.job_with_version5:type_name -> fletch.v1.SnapshotRecord.Job
-	50,  // 46: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
-	49,  // 47: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
-	4,   // 48: fletch.v1.LogCommand.Submit.settings:type_name -> fletch.v1.ReplicatedSettings
-	5,   // 49: fletch.v1.LogCommand.Submit.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	51,  // 50: fletch.v1.LogCommand.Submit.plan:type_name -> fletch.v1.JobPlan
-	52,  // 51: fletch.v1.LogCommand.Listed.listing:type_name -> fletch.v1.Listing
-	51,  // 52: fletch.v1.LogCommand.Listed.plan:type_name -> fletch.v1.JobPlan
-	49,  // 53: fletch.v1.LogCommand.Replan.splits:type_name -> fletch.v1.NodeSplits
-	3,   // 54: fletch.v1.LogCommand.Move.attempts:type_name -> fletch.v1.ReplicatedAttempt
-	45,  // 55: fletch.v1.LogCommand.Move.from:type_name -> fletch.v1.SnapshotRecord.Holder
-	45,  // 56: fletch.v1.LogCommand.Move.to:type_name -> fletch.v1.SnapshotRecord.Holder
-	53,  // 57: fletch.v1.LogCommand.Plan.tasks:type_name -> fletch.v1.Task
-	54,  // 58: fletch.v1.LogCommand.Plan.divisions:type_name -> fletch.v1.Division
-	3,   // 59: fletch.v1.LogCommand.Commit.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	55,  // 60: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
-	3,   // 61: fletch.v1.LogCommand.Fail.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	3,   // 62: fletch.v1.LogCommand.Fail.lost:type_name -> fletch.v1.ReplicatedAttempt
-	24,  // 63: fletch.v1.LogCommand.Fail.running:type_name -> fletch.v1.LogCommand.Ordered
-	51,  // 64: fletch.v1.LogCommand.Fail.plan:type_name -> fletch.v1.JobPlan
-	56,  // 65: fletch.v1.LogCommand.Fail.splits:type_name -> fletch.v1.Split
-	24,  // 66: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
-	24,  // 67: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
-	3,   // 68: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	57,  // 69: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
-	19,  // 70: fletch.v1.LogCommand.Note.used:type_name -> fletch.v1.LogCommand.Published
-	26,  // 71: fletch.v1.LogCommand.Note.incident:type_name -> fletch.v1.LogCommand.Incident
-	24,  // 72: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
-	8,   // 73: fletch.v1.LogCommand.SetQuota.quota:type_name -> fletch.v1.Quota
-	50,  // 74: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
-	4,   // 75: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
-	40,  // 76: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
-	47,  // 77: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
-	39,  // 78: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
-	38,  // 79: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
-	37,  // 80: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
-	5,   // 81: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	35,  // 82: fletch.v1.SnapshotRecord.Job.loops:type_name -> fletch.v1.SnapshotRecord.Loop
-	51,  // 83: fletch.v1.SnapshotRecord.Job.plan:type_name -> fletch.v1.JobPlan
-	36,  // 84: fletch.v1.SnapshotRecord.Loop.current:type_name -> fletch.v1.SnapshotRecord.LoopState
-	36,  // 85: fletch.v1.SnapshotRecord.Loop.saved:type_name -> fletch.v1.SnapshotRecord.LoopState
-	42,  // 86: fletch.v1.SnapshotRecord.Loop.written:type_name -> fletch.v1.SnapshotRecord.Exchange
-	3,   // 87: fletch.v1.SnapshotRecord.LoopState.attempts:type_name -> fletch.v1.ReplicatedAttempt
-	45,  // 88: fletch.v1.SnapshotRecord.LoopState.holders:type_name -> fletch.v1.SnapshotRecord.Holder
-	58,  // 89: fletch.v1.SnapshotRecord.LoopState.pieces:type_name -> fletch.v1.Part
-	48,  // 90: fletch.v1.SnapshotRecord.LoopState.counters:type_name -> fletch.v1.SnapshotRecord.LoopState.CountersEntry
-	59,  // 91: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
-	3,   // 92: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	60,  // 93: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
-	61,  // 94: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
-	62,  // 95: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
-	63,  // 96: fletch.v1.SnapshotRecord.Stage.spec:type_name -> fletch.v1.StageSpec
-	44,  // 97: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
-	53,  // 98: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
-	45,  // 99: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
-	3,   // 100: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
-	45,  // 101: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
-	55,  // 102: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
-	40,  // 103: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
-	64,  // 104: fletch.v1.SnapshotRecord.Task.checksums:type_name -> fletch.v1.Checksum
-	105, // [105:105] is the sub-list for method output_type
-	105, // [105:105] is the sub-list for method input_type
-	105, // [105:105] is the sub-list for extension type_name
-	105, // [105:105] is the sub-list for extension extendee
-	0,   // [0:105] is the sub-list for field type_name
+	2,  // 0: fletch.v1.LogEntry.commands:type_name -> fletch.v1.LogCommand
+	1,  // 1: fletch.v1.LogEntry.migrated:type_name -> fletch.v1.MigratedPart
+	10, // 2: fletch.v1.LogCommand.submit:type_name -> fletch.v1.LogCommand.Submit
+	15, // 3: fletch.v1.LogCommand.plan:type_name -> fletch.v1.LogCommand.Plan
+	16, // 4: fletch.v1.LogCommand.commit:type_name -> fletch.v1.LogCommand.Commit
+	17, // 5: fletch.v1.LogCommand.fail:type_name -> fletch.v1.LogCommand.Fail
+	18, // 6: fletch.v1.LogCommand.publish:type_name -> fletch.v1.LogCommand.Publish
+	19, // 7: fletch.v1.LogCommand.published:type_name -> fletch.v1.LogCommand.Published
+	22, // 8: fletch.v1.LogCommand.abort:type_name -> fletch.v1.LogCommand.Abort
+	23, // 9: fletch.v1.LogCommand.cancel:type_name -> fletch.v1.LogCommand.Cancel
+	24, // 10: fletch.v1.LogCommand.register:type_name -> fletch.v1.LogCommand.Register
+	25, // 11: fletch.v1.LogCommand.lose:type_name -> fletch.v1.LogCommand.Lose
+	30, // 12: fletch.v1.LogCommand.audit:type_name -> fletch.v1.LogCommand.Audit
+	27, // 13: fletch.v1.LogCommand.note:type_name -> fletch.v1.LogCommand.Note
+	29, // 14: fletch.v1.LogCommand.expire:type_name -> fletch.v1.LogCommand.Expire
+	3,  // 15: fletch.v1.LogCommand.add_token:type_name -> fletch.v1.Token
+	32, // 16: fletch.v1.LogCommand.revoke_token:type_name -> fletch.v1.LogCommand.RevokeToken
+	14, // 17: fletch.v1.LogCommand.reseal:type_name -> fletch.v1.LogCommand.Reseal
+	11, // 18: fletch.v1.LogCommand.listed:type_name -> fletch.v1.LogCommand.Listed
+	12, // 19: fletch.v1.LogCommand.move:type_name -> fletch.v1.LogCommand.Move
+	13, // 20: fletch.v1.LogCommand.recover:type_name -> fletch.v1.LogCommand.Recover
+	31, // 21: fletch.v1.LogCommand.set_quota:type_name -> fletch.v1.LogCommand.SetQuota
+	21, // 22: fletch.v1.LogCommand.cleaned:type_name -> fletch.v1.LogCommand.Cleaned
+	20, // 23: fletch.v1.LogCommand.used:type_name -> fletch.v1.LogCommand.Used
+	33, // 24: fletch.v1.SnapshotRecord.head:type_name -> fletch.v1.SnapshotRecord.Head
+	34, // 25: fletch.v1.SnapshotRecord.worker:type_name -> fletch.v1.SnapshotRecord.Worker
+	35, // 26: fletch.v1.SnapshotRecord.audit:type_name -> fletch.v1.SnapshotRecord.Audit
+	36, // 27: fletch.v1.SnapshotRecord.job:type_name -> fletch.v1.SnapshotRecord.Job
+	51, // 28: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
+	43, // 29: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
+	45, // 30: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
+	44, // 31: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
+	3,  // 32: fletch.v1.SnapshotRecord.token:type_name -> fletch.v1.Token
+	9,  // 33: fletch.v1.SnapshotRecord.quota:type_name -> fletch.v1.Quota
+	48, // 34: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
+	52, // 35: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
+	51, // 36: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
+	5,  // 37: fletch.v1.LogCommand.Submit.settings:type_name -> fletch.v1.ReplicatedSettings
+	6,  // 38: fletch.v1.LogCommand.Submit.environment:type_name -> fletch.v1.ReplicatedEnvironment
+	53, // 39: fletch.v1.LogCommand.Submit.plan:type_name -> fletch.v1.JobPlan
+	54, // 40: fletch.v1.LogCommand.Listed.listing:type_name -> fletch.v1.Listing
+	53, // 41: fletch.v1.LogCommand.Listed.plan:type_name -> fletch.v1.JobPlan
+	4,  // 42: fletch.v1.LogCommand.Move.attempts:type_name -> fletch.v1.ReplicatedAttempt
+	47, // 43: fletch.v1.LogCommand.Move.from:type_name -> fletch.v1.SnapshotRecord.Holder
+	47, // 44: fletch.v1.LogCommand.Move.to:type_name -> fletch.v1.SnapshotRecord.Holder
+	55, // 45: fletch.v1.LogCommand.Plan.divisions:type_name -> fletch.v1.Division
+	4,  // 46: fletch.v1.LogCommand.Commit.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	56, // 47: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
+	4,  // 48: fletch.v1.LogCommand.Fail.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	4,  // 49: fletch.v1.LogCommand.Fail.lost:type_name -> fletch.v1.ReplicatedAttempt
+	26, // 50: fletch.v1.LogCommand.Fail.running:type_name -> fletch.v1.LogCommand.Ordered
+	53, // 51: fletch.v1.LogCommand.Fail.plan:type_name -> fletch.v1.JobPlan
+	57, // 52: fletch.v1.LogCommand.Fail.splits:type_name -> fletch.v1.Split
+	26, // 53: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
+	26, // 54: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
+	4,  // 55: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	58, // 56: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
+	28, // 57: fletch.v1.LogCommand.Note.incident:type_name -> fletch.v1.LogCommand.Incident
+	26, // 58: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
+	9,  // 59: fletch.v1.LogCommand.SetQuota.quota:type_name -> fletch.v1.Quota
+	52, // 60: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
+	5,  // 61: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
+	42, // 62: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
+	49, // 63: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
+	41, // 64: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
+	40, // 65: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
+	39, // 66: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
+	6,  // 67: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
+	37, // 68: fletch.v1.SnapshotRecord.Job.loops:type_name -> fletch.v1.SnapshotRecord.Loop
+	53, // 69: fletch.v1.SnapshotRecord.Job.plan:type_name -> fletch.v1.JobPlan
+	38, // 70: fletch.v1.SnapshotRecord.Loop.current:type_name -> fletch.v1.SnapshotRecord.LoopState
+	38, // 71: fletch.v1.SnapshotRecord.Loop.saved:type_name -> fletch.v1.SnapshotRecord.LoopState
+	44, // 72: fletch.v1.SnapshotRecord.Loop.written:type_name -> fletch.v1.SnapshotRecord.Exchange
+	4,  // 73: fletch.v1.SnapshotRecord.LoopState.attempts:type_name -> fletch.v1.ReplicatedAttempt
+	47, // 74: fletch.v1.SnapshotRecord.LoopState.holders:type_name -> fletch.v1.SnapshotRecord.Holder
+	59, // 75: fletch.v1.SnapshotRecord.LoopState.pieces:type_name -> fletch.v1.Part
+	50, // 76: fletch.v1.SnapshotRecord.LoopState.counters:type_name -> fletch.v1.SnapshotRecord.LoopState.CountersEntry
+	60, // 77: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
+	28, // 78: fletch.v1.SnapshotRecord.Event.incident:type_name -> fletch.v1.LogCommand.Incident
+	4,  // 79: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	61, // 80: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
+	62, // 81: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
+	63, // 82: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
+	64, // 83: fletch.v1.SnapshotRecord.Stage.spec:type_name -> fletch.v1.StageSpec
+	46, // 84: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
+	65, // 85: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
+	47, // 86: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
+	4,  // 87: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
+	47, // 88: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
+	56, // 89: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
+	42, // 90: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
+	66, // 91: fletch.v1.SnapshotRecord.Task.checksums:type_name -> fletch.v1.Checksum
+	92, // [92:92] is the sub-list for method output_type
+	92, // [92:92] is the sub-list for method input_type
+	92, // [92:92] is the sub-list for extension type_name
+	92, // [92:92] is the sub-list for extension extendee
+	0,  // [0:92] is the sub-list for field type_name
 }
 
 func init() { file_fletch_v1_replica_proto_init() }
@@ -5107,7 +4917,7 @@ func file_fletch_v1_replica_proto_init() {
 	}
 	file_fletch_v1_graph_proto_init()
 	file_fletch_v1_plan_proto_init()
-	file_fletch_v1_replica_proto_msgTypes[1].OneofWrappers = []any{
+	file_fletch_v1_replica_proto_msgTypes[2].OneofWrappers = []any{
 		(*LogCommand_Submit_)(nil),
 		(*LogCommand_Plan_)(nil),
 		(*LogCommand_Commit_)(nil),
@@ -5121,23 +4931,17 @@ func file_fletch_v1_replica_proto_init() {
 		(*LogCommand_Audit_)(nil),
 		(*LogCommand_Note_)(nil),
 		(*LogCommand_Expire_)(nil),
-		(*LogCommand_SubmitWithProgram)(nil),
-		(*LogCommand_SubmitWithLookups)(nil),
 		(*LogCommand_AddToken)(nil),
 		(*LogCommand_RevokeToken_)(nil),
-		(*LogCommand_SubmitWithFilters)(nil),
-		(*LogCommand_SubmitWithProtocol)(nil),
 		(*LogCommand_Reseal_)(nil),
 		(*LogCommand_Listed_)(nil),
-		(*LogCommand_Replan_)(nil),
 		(*LogCommand_Move_)(nil),
 		(*LogCommand_Recover_)(nil),
-		(*LogCommand_SubmitWithPlan)(nil),
 		(*LogCommand_SetQuota_)(nil),
-		(*LogCommand_SubmitWithVersion4)(nil),
-		(*LogCommand_SubmitWithVersion5)(nil),
+		(*LogCommand_Cleaned_)(nil),
+		(*LogCommand_Used_)(nil),
 	}
-	file_fletch_v1_replica_proto_msgTypes[7].OneofWrappers = []any{
+	file_fletch_v1_replica_proto_msgTypes[8].OneofWrappers = []any{
 		(*SnapshotRecord_Head_)(nil),
 		(*SnapshotRecord_Worker_)(nil),
 		(*SnapshotRecord_Audit_)(nil),
@@ -5146,24 +4950,18 @@ func file_fletch_v1_replica_proto_init() {
 		(*SnapshotRecord_Stage_)(nil),
 		(*SnapshotRecord_Tasks_)(nil),
 		(*SnapshotRecord_Exchange_)(nil),
-		(*SnapshotRecord_JobWithProgram)(nil),
 		(*SnapshotRecord_Token)(nil),
-		(*SnapshotRecord_JobWithFilters)(nil),
-		(*SnapshotRecord_JobWithProtocol)(nil),
-		(*SnapshotRecord_JobWithPlan)(nil),
 		(*SnapshotRecord_Quota)(nil),
 		(*SnapshotRecord_End_)(nil),
-		(*SnapshotRecord_JobWithVersion4)(nil),
-		(*SnapshotRecord_JobWithVersion5)(nil),
 	}
-	file_fletch_v1_replica_proto_msgTypes[8].OneofWrappers = []any{}
+	file_fletch_v1_replica_proto_msgTypes[9].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fletch_v1_replica_proto_rawDesc), len(file_fletch_v1_replica_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   49,
+			NumMessages:   51,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -22,7 +22,6 @@ func SortBy[T any](in Dataset[T], orders ...Order[T]) Dataset[T] {
 
 func (in dataset) sortBy(typ reflect.Type, by criteria) dataset {
 	in = in.beside(in)
-	// In a legacy job, masters recognise a sort by these four exchanges, in this order.
 	kept := in.exchange("SortBy.keep", typ, plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByRange, Optional: true}, nil)
 	sampled := plan.Shuffle{Partitioning: plan.ByNothing, Partitions: 1, Thin: true}
 	samples := in.exchange("SortBy.sample", reflect.TypeFor[sorting.Sampled](), plan.UsesOrder, sampled, nil)

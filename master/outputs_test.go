@@ -2,45 +2,17 @@ package master
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"fletch/api"
 	"fletch/fault"
 	"fletch/internal/files/publish"
-	"fletch/internal/plan"
 	"fletch/master/state"
 	"fletch/test/fakeworker"
 )
-
-// TestOversizedPlan submits a job that fits into an entry of the log, but its plan does not.
-func TestOversizedPlan(t *testing.T) {
-	c := newCluster(t, 1)
-	l := c.leader().master.leading.Load()
-	c.idleWorker()
-	const entry, count = 48 << 20, 50_000
-	var splits []plan.Split
-	for i := range count {
-		path := fmt.Sprintf("/%0*d", entry/count-26, i)
-		splits = append(splits, plan.Split{Bytes: 1 << 20, Files: []plan.FileRange{{Path: path, Length: 1 << 20, Size: 1 << 20}}})
-	}
-	graph, err := twoStages(filepath.Join(t.TempDir(), "out"), 10).Plan()
-	if err != nil {
-		t.Fatal(err)
-	}
-	graph.Nodes[0].Source = &plan.Input{Patterns: []string{"/"}}
-	submit := state.Submit{ID: "job-1", Graph: graph, Splits: map[int][]plan.Split{0: splits}, Legacy: true, At: time.Now()} // its tasks repeat the splits
-	if err := l.apply(t.Context(), submit); err != nil {
-		t.Fatal(err)
-	}
-	if j := c.wait("job-1"); j.GetState() != "failed" || !strings.Contains(j.GetError(), "can't continue: the command is too large") {
-		t.Errorf("the job is %s: %s", j.GetState(), j.GetError())
-	}
-}
 
 // TestCancelDuringPublish cancels a job whose commit is decided. That is too late.
 func TestCancelDuringPublish(t *testing.T) {

@@ -7,6 +7,9 @@ import (
 	"time"
 )
 
+// TableSuffix is the Location.Suffix of a table. No file can have it.
+const TableSuffix = "/table"
+
 // Location is where a sink publishes its parts.
 type Location struct {
 	Path   string `json:"path"`   // the directory that appears when the job commits

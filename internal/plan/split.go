@@ -106,7 +106,7 @@ func (s *Split) Slices(cuts []int64) []Split {
 	return out
 }
 
-// These are no rules of the planner, and must not change: masters derive the stages of legacy jobs from them, and programs rely on them in Diff.
+// These are no rules of the planner, and must not change: programs rely on them in Diff.
 const (
 	minSplitBytes = 1 << 20
 	maxSplitBytes = 64 << 20

@@ -33,9 +33,9 @@ func newLog() log {
 		{ID: 0, Kind: plan.Source, Op: "Range", Type: "int64", Source: &plan.Input{Items: 4}},
 		{ID: 1, Kind: plan.Sink, Op: "csvio.Write", Type: "int64", Inputs: []int{0}, Sink: &plan.Location{Path: "/out", Suffix: ".csv"}},
 	}}
-	var tasks []plan.Task
-	for i := range 4 {
-		tasks = append(tasks, plan.Task{Index: i, Split: &plan.Split{First: int64(i), Count: 1}})
+	var shares []plan.Share
+	for i := range int64(4) {
+		shares = append(shares, plan.Share{Lo: i, Hi: i + 1})
 	}
 	commit := func(task int) state.Command {
 		return state.Commit{
@@ -45,7 +45,7 @@ func newLog() log {
 	}
 	return log{
 		{planlog.New().Submit(state.Submit{ID: "life", Graph: graph, At: at})},
-		{state.Plan{Job: "life", Tasks: tasks, At: at}},
+		{state.Plan{Job: "life", Divisions: []plan.Division{{Shares: shares}}, At: at}},
 		{commit(0)},
 		{commit(1), commit(2)},
 		{commit(3)},

@@ -7,21 +7,13 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"fletch/api"
-	"fletch/internal/auth/secretargs"
 	"fletch/master/state"
 )
 
 // EncodeBackup returns the file for a result of state.Snapshot.Backup: see docs/format/backup.md. It leaves out the jobs that ended first if the
 // file would be too large to restore.
 func EncodeBackup(s state.Snapshot) ([]byte, error) {
-	s.Jobs = api.Each(s.Jobs, func(j *state.Job) *state.Job {
-		masked := *j
-		masked.Args = secretargs.Mask(j.Args) // versions before 1.11 stored passwords unmasked
-		return &masked
-	})
 	for {
 		var file bytes.Buffer
 		if _, err := writeSnapshot(&file, &s); err != nil || file.Len() <= api.MaxBackupBytes || len(s.Jobs) == 0 {
@@ -40,7 +32,10 @@ func DecodeBackup(file []byte) (s state.Snapshot, err error) {
 	if err != nil {
 		return s, fmt.Errorf("read the backup: %w", err)
 	}
-	if s = m.Snapshot(); !s.IsBackup() {
+	if s, err = m.whole(time.Time{}); err != nil { // a backup has no job that would have to end now
+		return s, fmt.Errorf("read the backup: %w", err)
+	}
+	if !s.IsBackup() {
 		return s, api.ErrNoBackup
 	}
 	return s, nil
@@ -78,18 +73,18 @@ func (r *Replica) Logged() (s state.Snapshot, err error) {
 		return s, errors.New("this master has no state: ask one that has kept its directory")
 	}
 	for index++; index <= last; index++ {
-		if _, err := replay(m, log, index); err != nil {
+		if _, err := m.replay(log, index); err != nil {
 			return s, fmt.Errorf("read entry %d of the log: %w", index, err)
 		}
 	}
-	return m.Snapshot(), nil
+	return m.whole(time.Now().UTC())
 }
 
 // loadNewest returns the state in the newest snapshot, and its index. Without a snapshot the state is empty.
-func (s *snapshots) loadNewest() (*state.Machine, uint64, error) {
+func (s *snapshots) loadNewest() (*image, uint64, error) {
 	names, err := s.names()
 	if err != nil || len(names) == 0 {
-		return state.New(), 0, err
+		return &image{Machine: state.New()}, 0, err
 	}
 	meta, content, err := s.Open(names[0])
 	if err != nil {
@@ -97,17 +92,4 @@ func (s *snapshots) loadNewest() (*state.Machine, uint64, error) {
 	}
 	m, _, err := readSnapshot(content)
 	return m, meta.Index, errors.Join(err, content.Close())
-}
-
-// replay applies one entry of the log, and reports whether it has commands.
-func replay(m *state.Machine, log *disk, index uint64) (bool, error) {
-	var entry raft.Log
-	if err := log.read(index, &entry); err != nil || entry.Type != raft.LogCommand {
-		return false, err
-	}
-	commands, err := decodeEntry(entry.Data)
-	for _, c := range commands {
-		m.Apply(c) //nolint:errcheck // the log also has the commands that were refused
-	}
-	return true, err
 }

@@ -20,7 +20,6 @@ func busyState(t testing.TB) state.Snapshot {
 	t.Helper()
 	running, decided := submitOf("running", 2), submitOf("decided", 1)
 	running.Environment = state.Environment{Variables: []string{"A=private"}, Encrypted: [][]byte{[]byte("private")}}
-	decided.Args = []string{"--password", "private"} // as 1.10 has stored them
 	m := state.New()
 	for _, c := range []state.Command{
 		running, planOf(running), decided, planOf(decided), commitOf("decided", 0), state.Publish{Job: "decided"},
@@ -46,7 +45,7 @@ func backupFile(t testing.TB, s state.Snapshot) []byte {
 func TestBackup(t *testing.T) {
 	file := backupFile(t, busyState(t).Backup("ann", backupTime))
 	if bytes.Contains(file, []byte("private")) {
-		t.Error("the backup has an environment, a password, a token's hash or a worker")
+		t.Error("the backup has an environment, a token's hash or a worker")
 	}
 	backup, err := DecodeBackup(file)
 	if err != nil || len(backup.Unfinished()) != 2 {

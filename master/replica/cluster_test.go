@@ -320,13 +320,8 @@ func submitOf(id string, tasks int) state.Submit {
 	})
 }
 
-// planned returns a submission with the plan for its graph, or with none if it is that of a legacy job.
+// planned returns a submission with the plan for its graph.
 func planned(c state.Submit) state.Submit { return planlog.New().Submit(c).(state.Submit) }
-
-func legacy(c state.Submit) state.Submit {
-	c.Legacy, c.Plan = true, nil
-	return c
-}
 
 func planOf(submit state.Submit) state.Plan {
 	var d plan.Division

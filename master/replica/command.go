@@ -8,7 +8,6 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/plan"
 	"fletch/master/state"
 )
 
@@ -61,21 +60,14 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 		note := &api.LogCommand_Note{Job: api.Text(c.Job), Text: api.Text(c.Text), Incident: incidentOf(c.Incident)}
 		return &api.LogCommand{Command: &api.LogCommand_Note_{Note: note}, AtUnixNanos: nanos(c.At)}, nil
 	case state.Cleaned:
-		return &api.LogCommand{Command: &api.LogCommand_Note_{Note: &api.LogCommand_Note{Cleaned: api.Text(c.Job)}}}, nil
+		cleaned := &api.LogCommand_Cleaned{Job: api.Text(c.Job)}
+		return &api.LogCommand{Command: &api.LogCommand_Cleaned_{Cleaned: cleaned}}, nil
 	case state.Used:
-		used := &api.LogCommand_Published{Job: api.Text(c.Job), CpuNanos: int64(c.Usage.CPU), PeakBytes: c.Usage.PeakBytes}
-		return &api.LogCommand{Command: &api.LogCommand_Note_{Note: &api.LogCommand_Note{Used: used}}}, nil
-	case state.Raise:
-		note := &api.LogCommand_Note{}
-		note.Version, note.LaterVersion, note.LatestVersion = versionFields(c.Version)
-		return &api.LogCommand{Command: &api.LogCommand_Note_{Note: note}}, nil
+		used := &api.LogCommand_Used{Job: api.Text(c.Job), CpuNanos: int64(c.Usage.CPU), PeakBytes: c.Usage.PeakBytes}
+		return &api.LogCommand{Command: &api.LogCommand_Used_{Used: used}}, nil
 	case state.Listed:
 		listed := &api.LogCommand_Listed{Job: api.Text(c.Job), Listing: api.ListingOf(c.Listing), Plan: api.JobPlanOf(c.Plan)}
 		return &api.LogCommand{Command: &api.LogCommand_Listed_{Listed: listed}}, nil
-	case state.LegacyReplan:
-		splits := api.SplitsOf(map[int][]plan.Split{c.Source: c.Splits})[0]
-		replan := &api.LogCommand_Replan{Job: api.Text(c.Job), Splits: splits, Number: narrow(c.Number), Reason: api.Text(c.Reason)}
-		return &api.LogCommand{Command: &api.LogCommand_Replan_{Replan: replan}, AtUnixNanos: nanos(c.At)}, nil
 	case state.Move:
 		move := &api.LogCommand_Move{Job: api.Text(c.Job), From: holderOf(c.From), To: holderOf(c.To), Attempts: api.Each(c.Attempts, attemptOf)}
 		return &api.LogCommand{Command: &api.LogCommand_Move_{Move: move}}, nil
@@ -105,22 +97,8 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 func stateCommand(m *api.LogCommand) (state.Command, error) {
 	at := timeOf(m.GetAtUnixNanos())
 	switch c := m.GetCommand().(type) {
-	case *api.LogCommand_SubmitWithPlan:
-		return submit(c.SubmitWithPlan, at)
-	case *api.LogCommand_SubmitWithVersion4:
-		return submit(c.SubmitWithVersion4, at)
-	case *api.LogCommand_SubmitWithVersion5:
-		return submit(c.SubmitWithVersion5, at)
 	case *api.LogCommand_Submit_:
-		return legacySubmit(c.Submit, at, false)
-	case *api.LogCommand_SubmitWithProgram:
-		return legacySubmit(c.SubmitWithProgram, at, false)
-	case *api.LogCommand_SubmitWithLookups:
-		return legacySubmit(c.SubmitWithLookups, at, true)
-	case *api.LogCommand_SubmitWithFilters:
-		return legacySubmit(c.SubmitWithFilters, at, true)
-	case *api.LogCommand_SubmitWithProtocol:
-		return legacySubmit(c.SubmitWithProtocol, at, c.SubmitWithProtocol.GetLookups())
+		return submit(c.Submit, at)
 	case *api.LogCommand_Plan_:
 		return planCommand(c.Plan, at)
 	case *api.LogCommand_Commit_:
@@ -148,7 +126,8 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 	case *api.LogCommand_Abort_:
 		class, err := classOf(c.Abort.GetClass())
 		return state.Abort{
-			Job: c.Abort.GetJob(), Class: class, Message: c.Abort.GetMessage(), Ending: ending(c.Abort), At: at,
+			Job: c.Abort.GetJob(), Class: class, Message: c.Abort.GetMessage(), At: at,
+			Ending: state.Ending(c.Abort.GetEnding()),
 		}, err
 	case *api.LogCommand_Cancel_:
 		return state.Cancel{Job: c.Cancel.GetJob(), Reason: c.Cancel.GetReason(), User: c.Cancel.GetUser(), At: at, Running: running(c.Cancel.GetRunning())}, nil
@@ -157,19 +136,21 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 		return state.Register{Worker: r.GetWorker(), Incarnation: r.GetIncarnation(), Address: r.GetAddress(), At: at}, nil
 	case *api.LogCommand_Lose_:
 		return state.Lose{
-			Worker: c.Lose.GetWorker(), Epoch: c.Lose.GetEpoch(), Reason: c.Lose.GetReason(), Drained: drained(c.Lose),
+			Worker: c.Lose.GetWorker(), Epoch: c.Lose.GetEpoch(), Reason: c.Lose.GetReason(), Drained: c.Lose.GetDrained(),
 			At: at, Running: running(c.Lose.GetRunning()),
 		}, nil
 	case *api.LogCommand_Note_:
-		return noted(c.Note, at), nil
+		n := c.Note
+		return state.Note{Job: n.GetJob(), Text: n.GetText(), Incident: incident(n.GetIncident()), At: at}, nil
+	case *api.LogCommand_Cleaned_:
+		return state.Cleaned{Job: c.Cleaned.GetJob()}, nil
+	case *api.LogCommand_Used_:
+		usage := state.Usage{CPU: time.Duration(c.Used.GetCpuNanos()), PeakBytes: c.Used.GetPeakBytes()}
+		return state.Used{Job: c.Used.GetJob(), Usage: usage}, nil
 	case *api.LogCommand_Listed_:
 		listing, err := c.Listed.GetListing().Plan()
 		p, unread := c.Listed.GetPlan().Plan()
 		return state.Listed{Job: c.Listed.GetJob(), Listing: listing, Plan: p}, cmp.Or(err, unread)
-	case *api.LogCommand_Replan_:
-		r, source := c.Replan, int(c.Replan.GetSplits().GetNode())
-		splits, err := api.PlanSplits([]*api.NodeSplits{r.GetSplits()})
-		return state.LegacyReplan{Job: r.GetJob(), Source: source, Number: int(r.GetNumber()), Splits: splits[source], Reason: r.GetReason(), At: at}, err
 	case *api.LogCommand_Move_:
 		return state.Move{Job: c.Move.GetJob(), From: holder(c.Move.GetFrom()), To: holder(c.Move.GetTo()), Attempts: api.Each(c.Move.GetAttempts(), attempt)}, nil
 	case *api.LogCommand_Reseal_:
@@ -189,20 +170,6 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 		return state.Audit{User: c.Audit.GetUser(), Action: c.Audit.GetAction(), Subject: c.Audit.GetSubject(), At: at}, nil
 	}
 	return nil, errUnknownKind
-}
-
-// noted returns the command that a note carries.
-func noted(m *api.LogCommand_Note, at time.Time) state.Command {
-	switch {
-	case m.GetCleaned() != "":
-		return state.Cleaned{Job: m.GetCleaned()}
-	case m.GetUsed() != nil:
-		used := m.GetUsed()
-		return state.Used{Job: used.GetJob(), Usage: state.Usage{CPU: time.Duration(used.GetCpuNanos()), PeakBytes: used.GetPeakBytes()}}
-	case m.GetVersion() > 0:
-		return state.Raise{Version: max(m.GetVersion(), m.GetLaterVersion(), m.GetLatestVersion())}
-	}
-	return state.Note{Job: m.GetJob(), Text: m.GetText(), Incident: incident(m.GetIncident()), At: at}
 }
 
 func incidentOf(i state.Incident) *api.LogCommand_Incident {

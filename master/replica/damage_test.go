@@ -190,8 +190,8 @@ func TestOpenRefuses(t *testing.T) {
 			t.Fatal(err)
 		}
 		for other, what := range map[int]string{
-			format + 1: fmt.Sprintf("has format %d, written by a newer version of fletch", format+1),
-			format - 1: fmt.Sprintf("has format %d, written by an older version of fletch", format-1),
+			format + 1:    fmt.Sprintf("has format %d, written by a newer version of fletch", format+1),
+			oldFormat - 1: fmt.Sprintf("has format %d, written by an older version of fletch", oldFormat-1),
 		} {
 			written.Format = other
 			if err := durable.Write(name, written); err != nil {

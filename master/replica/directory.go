@@ -23,9 +23,9 @@ const (
 // format is the version of the directory's layout, the log's entries and the snapshots. They share one number, because
 // none of them is read without the others. It must also change when a command leads to another state than before:
 // masters that apply the same log must reach the same state.
-const format = 3
+const format = 4
 
-// identity says which replica owns the directory. Only its generation ever changes.
+// identity says which replica owns the directory. Only its format and its generation ever change.
 type identity struct {
 	Format     int    `json:"format"`
 	Cluster    string `json:"cluster"`
@@ -88,7 +88,7 @@ func (d *directory) identify(want identity) error {
 	case have.Format > want.Format:
 		return fmt.Errorf("%s has format %d, written by a newer version of fletch, and this one reads format %d: run the newer version",
 			d.path, have.Format, want.Format)
-	case have.Format != want.Format:
+	case have.Format < oldFormat:
 		return fmt.Errorf("%s has format %d, written by an older version of fletch, and this one reads format %d: run the older version, or start with empty directories on all masters",
 			d.path, have.Format, want.Format)
 	case have.Cluster != want.Cluster:

@@ -67,7 +67,7 @@ func checkEntry(entry []byte) ([]byte, error) {
 	if len(entry) < entryHeader {
 		return nil, fmt.Errorf("an entry of %d bytes is cut off", len(entry))
 	}
-	if v := entry[0]; v != entryVersion {
+	if v := entry[0]; v != entryVersion && v != oldFormat {
 		return nil, versionError(int(v))
 	}
 	if crc32.Checksum(entry[entryHeader:], castagnoli) != binary.LittleEndian.Uint32(entry[1:]) {
@@ -76,9 +76,15 @@ func checkEntry(entry []byte) ([]byte, error) {
 	return entry[entryHeader:], nil
 }
 
-// decodeEntry returns the commands of an entry.
-func decodeEntry(entry []byte) ([]state.Command, error) {
-	payload, err := checkEntry(entry)
+// entry is a decoded entry of the log. At most one of its fields is set.
+type entry struct {
+	commands    []state.Command
+	oldCommands []*api.LogCommand // of the previous format
+	migrated    *api.MigratedPart
+}
+
+func decodeEntry(data []byte) (*entry, error) {
+	payload, err := checkEntry(data)
 	if err != nil {
 		return nil, err
 	}
@@ -86,13 +92,16 @@ func decodeEntry(entry []byte) ([]state.Command, error) {
 	if err := proto.Unmarshal(payload, &m); err != nil {
 		return nil, fmt.Errorf("decode an entry: %w", err)
 	}
+	if data[0] == oldFormat {
+		return &entry{oldCommands: m.GetCommands()}, nil
+	}
 	commands := make([]state.Command, len(m.GetCommands()))
 	for i, c := range m.GetCommands() {
 		if commands[i], err = stateCommand(c); err != nil {
 			return nil, fmt.Errorf("command %d: %w", i, err)
 		}
 	}
-	return commands, nil
+	return &entry{commands: commands, migrated: m.GetMigrated()}, nil
 }
 
 func versionError(have int) error {

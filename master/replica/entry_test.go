@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"reflect"
@@ -9,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
 	"fletch/internal/control/planlog"
 	"fletch/internal/plan"
@@ -18,7 +16,8 @@ import (
 
 // commands has one command of each kind, with every field set.
 func commands() []state.Command {
-	submit := legacy(submitOf("a", 2))
+	submit := submitOf("a", 2)
+	submit.Plan = nil
 	submit.Settings = state.Settings{Partitions: 3, MaxRetryable: 4, MaxUser: 5, MaxLost: 6, MaxLineBytes: 1 << 40, Deadline: time.Hour, SingleAttempts: true, MaxFailedRecords: 1e9, MaxFailedShare: 0.5}
 	submit.Code = state.Code{Plugin: strings.Repeat("ab", 32), Program: strings.Repeat("cd", 32), Protocol: 1}
 	submit.Args, submit.User = []string{"--input", "\xff\x00"}, "ann"
@@ -33,15 +32,13 @@ func commands() []state.Command {
 	at := time.Unix(1_700_000_001, 999_999_999).UTC()
 	commit.Ordered = at
 	running := []state.Ordered{{Attempt: commit.Attempt, At: at, Worker: "w1", Rows: 5, Bytes: 6, Calls: plan.CallCounts{Done: 4}}, {Attempt: commitOf("a", 0).Attempt}}
-	looking := legacy(submitOf("b", 1))
-	looking.Lookups = true
-	calling := looking
+	calling := submitOf("b", 1)
 	calling.Code.Protocol = 2
 	calling.Environment = state.Environment{Variables: []string{"A=\xff"}, Encrypted: [][]byte{{1}, {2}}, Files: strings.Repeat("ef", 32)}
-	unlisted := looking
-	unlisted.Unlisted = true
+	unlisted := calling
+	unlisted.Unlisted, unlisted.Plan = true, nil
 	logged := calling
-	logged.Legacy, logged.Lookups, logged.Plan = false, false, &plan.Plan{RulesID: "0123", Notes: []string{"checkpoint c is used"}, Stages: []plan.Spec{{
+	logged.Plan = &plan.Plan{RulesID: "0123", Notes: []string{"checkpoint c is used"}, Stages: []plan.Spec{{
 		Stage: plan.Stage{Root: 1, Nodes: []int{1}}, Lookup: plan.LookupLimits{Bytes: 1, Blocks: 2}, InputBytes: 3,
 		Inputs: []int{1}, Connector: "\xff", Writes: []plan.OutputKind{plan.Receipts}, OmitEmpty: true,
 		Policy: plan.Policy{Slotless: true, SingleAttempts: true, Costly: true, Patience: 14, Limits: []plan.Limit{{Node: 15, Attempts: 16}}},
@@ -51,32 +48,20 @@ func commands() []state.Command {
 		Reuse: plan.StageReuse{Unneeded: true, Omit: []int{12}, Stored: true, Upstream: []int{13}, Volatile: true},
 	}}}
 	logged.Plan.Loops = []plan.LoopSpec{{Loop: plan.Loop{Rounds: 1, Next: 3, Done: 4}, Head: 2, Name: "Iterate"}}
-	repair := logged
-	repair.Code.Protocol = protocol4
-	checksummed := logged
-	checksummed.Code.Protocol = protocol5
 	sample := &plan.Sample{OneIn: 2, Bytes: 3, Ranges: []plan.SampleRange{{File: 1, Offset: 4, Length: 5}}}
 	division := plan.Division{Stage: 1, FiltersJoin: true, Skew: &plan.Skew{Partition: 1, Bytes: 2, MeanBytes: 3}, Shares: []plan.Share{{Hi: 2, Cuts: []int64{1}}, {Lo: 2, Hi: 3, Stripes: 4, Input: 1}, {Lo: 5, Hi: 1 << 40, Weight: 1.5, Sample: sample}}}
 	return []state.Command{
 		submit,
 		logged,
-		repair,
-		checksummed,
 		state.Plan{Job: "b", Divisions: []plan.Division{division}},
-		looking,
-		calling,
 		unlisted,
 		state.Listed{Job: "b", Listing: plan.Listing{Splits: submit.Splits, Found: map[int]plan.Found{0: {Files: 1, Example: "\xff"}}}, Plan: logged.Plan},
-		state.LegacyReplan{Job: "b", Source: 3, Number: 1, Splits: []plan.Split{{Opaque: []string{"\xff", "{}"}, Bytes: 2}}, Reason: "it is gone", At: at},
 		state.Cleaned{Job: "b"},
 		state.Used{Job: "b", Usage: state.Usage{CPU: time.Second, PeakBytes: 7}},
-		state.Raise{Version: 2},
-		state.Raise{Version: 3},
-		state.Raise{Version: 4},
 		state.Move{Job: "j", Attempts: []state.AttemptID{{Job: "j", Task: 3, Term: 1, Number: 4}}, From: state.Holder{Worker: "w1", Epoch: 1}, To: state.Holder{Worker: "w2", Epoch: 2}},
 		state.Reencrypt{Job: "b", Encrypted: [][]byte{{3}}},
 		planOf(submit),
-		state.Plan{Job: "a", Tasks: []plan.Task{{Stage: 1, Lo: 0, Hi: 2}, {Stage: 1, Index: 1, Lo: 2, Hi: 3, Weight: 1.5}}, Skip: []int{2, 4}, FirstAttempts: 3, At: at},
+		state.Plan{Job: "a", Skip: []int{2, 4}, FirstAttempts: 3, At: at},
 		commit,
 		state.Fail{Attempt: commit.Attempt, Worker: "w1", Epoch: 9, Class: fault.FetchFailed, Message: "it is gone", Lost: []state.AttemptID{commitOf("a", 0).Attempt}, At: at, Ordered: at},
 		state.Publish{Job: "a", At: at},
@@ -110,10 +95,11 @@ func TestCommandsSurviveTheLog(t *testing.T) {
 		}
 		payloads = append(payloads, payload)
 	}
-	have, err := decodeEntry(encodeEntry(payloads...))
+	e, err := decodeEntry(encodeEntry(payloads...))
 	if err != nil {
 		t.Fatal(err)
 	}
+	have := e.commands
 	if len(have) != len(want) {
 		t.Fatalf("%d commands have become %d", len(want), len(have))
 	}
@@ -154,7 +140,7 @@ func TestEncodeCommandRefuses(t *testing.T) {
 		want string
 	}{
 		{"nothing", nil, "can't be replicated"},
-		{"what can't be read back", state.Plan{Job: "a", Tasks: []plan.Task{{Stage: -1}}}, "stage"},
+		{"what can't be read back", state.Plan{Job: "a", Divisions: []plan.Division{{Stage: -1}}}, "stage"},
 		{"an unknown task rule", state.Listed{Job: "a", Plan: &plan.Plan{Stages: []plan.Spec{{Rule: plan.TaskRule{Kind: 99}}}}}, "newer version of fletch"},
 		{"an unknown class", state.Abort{Job: "a", Class: fault.Permanent + 1}, "class 7"},
 		{"too much", state.Abort{Job: "a", Message: strings.Repeat("x", maxEntryBytes)}, fmt.Sprint("the limit is ", maxEntryBytes)},
@@ -209,169 +195,20 @@ func FuzzDecodeEntry(f *testing.F) {
 		f.Add(payload)
 	}
 	f.Fuzz(func(t *testing.T, payload []byte) {
-		list, err := decodeEntry(encodeEntry(payload))
+		e, err := decodeEntry(encodeEntry(payload))
 		if err != nil {
 			return
 		}
-		for _, c := range list {
+		for _, c := range e.commands {
 			again, err := encodeCommand(c)
 			if err != nil {
 				t.Fatalf("%T was read, but can't be written: %v", c, err)
 			}
-			if back, err := decodeEntry(encodeEntry(again)); err != nil || !reflect.DeepEqual(back[0], c) {
+			if back, err := decodeEntry(encodeEntry(again)); err != nil || !reflect.DeepEqual(back.commands[0], c) {
 				t.Fatalf("%+v becomes %+v (%v)", c, back, err)
 			}
 		}
 	})
-}
-
-// TestProgramHasItsOwnKind writes jobs that name their program as commands and records that earlier versions refuse. They would drop the name
-// from any other.
-func TestProgramHasItsOwnKind(t *testing.T) {
-	submit := commands()[0].(state.Submit)
-	for _, program := range []string{"", strings.Repeat("cd", 32)} {
-		submit.Code.Program = program
-		m, err := commandOf(submit)
-		if err != nil {
-			t.Fatal(err)
-		}
-		machine := state.New()
-		outcome, err := machine.Apply(submit)
-		if err != nil {
-			t.Fatal(err)
-		}
-		saved := outcome.Job.Save()
-		command, record := m.GetSubmitWithProgram() != nil, jobRecord(&saved).GetJobWithProgram() != nil
-		if want := program != ""; command != want || record != want {
-			t.Errorf("program %q: command of its own %v, record of its own %v", program, command, record)
-		}
-	}
-}
-
-// TestLookupsHaveTheirOwnKind writes a command that earlier versions refuse. They would plan other stages.
-func TestLookupsHaveTheirOwnKind(t *testing.T) {
-	submit := commands()[0].(state.Submit)
-	submit.Lookups = true
-	m, err := commandOf(submit)
-	if err != nil {
-		t.Fatal(err)
-	}
-	back, err := stateCommand(m)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if m.GetSubmitWithLookups() == nil || !back.(state.Submit).Lookups {
-		t.Errorf("%v comes back as %+v", m, back)
-	}
-}
-
-// TestFiltersHaveTheirOwnKinds writes a command and a record that earlier versions refuse. They would plan other stages and tasks.
-func TestFiltersHaveTheirOwnKinds(t *testing.T) {
-	submit := state.Submit{ID: "a", Legacy: true, Lookups: true, Graph: &plan.Graph{Job: "join", Nodes: []plan.Node{
-		{ID: 0, Op: "Range", Source: &plan.Input{Items: 1, ItemBytes: 8}},
-		{ID: 1, Op: "left", Kind: plan.Exchange, Inputs: []int{0}, Exchange: &plan.Shuffle{}},
-		{ID: 2, Op: "right", Kind: plan.Exchange, Inputs: []int{0}, Exchange: &plan.Shuffle{}},
-		{ID: 3, Op: "Join", Kind: plan.Join, Inputs: []int{1, 2}, Lookup: []int{1}, Filtered: []int{1}},
-		{ID: 4, Op: "Write", Kind: plan.Sink, Inputs: []int{3}, Sink: &plan.Location{Path: "out"}},
-	}}}
-	m, err := commandOf(submit)
-	if err != nil {
-		t.Fatal(err)
-	}
-	back, err := stateCommand(m)
-	if err != nil || m.GetSubmitWithFilters() == nil || !back.(state.Submit).Lookups {
-		t.Fatalf("%v comes back as %+v, %v", m, back, err)
-	}
-	outcome, err := state.New().Apply(back)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if saved := outcome.Job.Save(); jobRecord(&saved).GetJobWithFilters() == nil {
-		t.Errorf("the job's record is %v", jobRecord(&saved))
-	}
-}
-
-// TestLoggedPlansHaveOneKind writes the jobs for which legacy ones need five kinds. Masters of 1.8 refuse a snapshot with such a job until it
-// has ended. Then they drop its plan, and the job is still there.
-func TestLoggedPlansHaveOneKind(t *testing.T) {
-	for _, c := range commands() {
-		submit, ok := c.(state.Submit)
-		if !ok || needsVersion4(submit.Code, submit.Graph) {
-			continue
-		}
-		submit.Legacy = false
-		submit = planned(submit)
-		if m, err := commandOf(submit); err != nil || m.GetSubmitWithPlan() == nil {
-			t.Fatalf("the command is %v: %v", m, err)
-		}
-		machine := state.New()
-		for _, c := range []state.Command{submit, state.Cancel{Job: submit.ID}} {
-			o, err := machine.Apply(c)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if saved := o.Job.Save(); (jobRecord(&saved).GetJobWithPlan() == nil) != o.Job.Status.Ended() {
-				t.Errorf("the record of a job that is %s is %v", o.Job.Status, jobRecord(&saved))
-			}
-		}
-	}
-}
-
-// TestVersion4HasItsOwnKinds writes the jobs that a master of 1.9 would run with a wrong result. It must refuse them until they have ended.
-func TestVersion4HasItsOwnKinds(t *testing.T) {
-	withJoin := func(version uint32) func(*state.Submit) {
-		return func(c *state.Submit) {
-			c.Graph.PlanVersion, c.Graph.Nodes[1].MultiJoin = version, &plan.MultiJoin{Keys: []plan.InputSet{3}}
-		}
-	}
-	for name, c := range map[string]struct {
-		change  func(*state.Submit)
-		refused bool
-	}{
-		"an ordinary job":      {func(c *state.Submit) { c.Graph.PlanVersion = plan.Version }, false},
-		"a repair":             {func(c *state.Submit) { c.Code.Protocol = protocol4 }, true},
-		"an ordered join":      {withJoin(plan.JoinsVersion), true},
-		"a join left as it is": {withJoin(plan.JoinsVersion - 1), false},
-	} {
-		submit := submitOf("a", 1)
-		o, err := state.New().Apply(submit)
-		if err != nil {
-			t.Fatal(err)
-		}
-		saved := o.Job.Save()
-		c.change(&submit)
-		saved.Job.Graph, saved.Job.Code = submit.Graph, submit.Code
-		if m, err := commandOf(submit); err != nil || (m.GetSubmitWithVersion4() != nil) != c.refused {
-			t.Errorf("%s: the command is %v: %v", name, m, err)
-		}
-		if record := jobRecord(&saved); (record.GetJobWithVersion4() != nil) != c.refused {
-			t.Errorf("%s: the record is %v", name, record)
-		}
-		if saved.Job.Status = state.Cancelled; jobRecord(&saved).GetJobWithVersion4() != nil {
-			t.Errorf("%s: version 1.9 would refuse the ended job", name)
-		}
-	}
-}
-
-// TestVersion5HasItsOwnKinds writes a job of this version, at which earlier masters must stop.
-func TestVersion5HasItsOwnKinds(t *testing.T) {
-	submit := submitOf("a", 1)
-	submit.Code.Protocol = api.Protocol
-	if m, err := commandOf(submit); err != nil || m.GetSubmitWithVersion5() == nil {
-		t.Errorf("the command is %v: %v", m, err)
-	}
-	m := state.New()
-	for _, c := range []state.Command{submit, state.Cancel{Job: "a", At: epoch}} {
-		o, err := m.Apply(c)
-		if err != nil {
-			t.Fatal(err)
-		}
-		saved := o.Job.Save()
-		record := jobRecord(&saved)
-		if err := new(loader).add(record); err != nil || record.GetJobWithVersion5() == nil {
-			t.Errorf("the job is %s, and its record is %v: %v", o.Job.Status, record, err)
-		}
-	}
 }
 
 // TestTasksAreCompact plans a job with many splits, whose paths the command must not repeat.
@@ -383,24 +220,5 @@ func TestTasksAreCompact(t *testing.T) {
 	}
 	if payload, err := encodeCommand(planlog.New().Next(o.Job, epoch)); err != nil || len(payload) < tasks || len(payload) > tasks+100 {
 		t.Errorf("%d tasks take %d bytes: %v", tasks, len(payload), err)
-	}
-}
-
-// TestEarlierMastersKeepTheirVersion checks what a master of 1.8 reads after a rollback. It adds no master with a lower version than that.
-func TestEarlierMastersKeepTheirVersion(t *testing.T) {
-	m, err := commandOf(state.Raise{Version: 4})
-	if err != nil {
-		t.Fatal(err)
-	}
-	snapshot, err := newFrameReader(bytes.NewReader(encodeSnapshot(t, fullState(t))))
-	if err != nil {
-		t.Fatal(err)
-	}
-	first, err := snapshot.next()
-	if logged, stored := m.GetNote().GetVersion(), first.GetHead().GetVersion(); err != nil || logged != 2 || stored != 2 {
-		t.Errorf("the log has version %d, and a snapshot %d: %v", logged, stored, err)
-	}
-	if logged, stored := m.GetNote().GetLaterVersion(), first.GetHead().GetLaterVersion(); logged != 3 || stored != 3 {
-		t.Errorf("for a master of 1.9, the log has version %d, and a snapshot %d", logged, stored)
 	}
 }

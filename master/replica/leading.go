@@ -80,7 +80,7 @@ func (r *Replica) lead(ctx context.Context, running *raft.Raft, f func(ctx conte
 	return nil
 }
 
-// takeOver waits until everything before this term is applied, and returns the term.
+// takeOver waits until everything before this term is applied and has today's format, and returns the term.
 //
 // An earlier transfer of leadership delays this until the other side answers. In hashicorp/raft v1.7.3 such a transfer
 // may also never end if the term ended during it. Then this master could never take a command as leader.
@@ -88,6 +88,9 @@ func (r *Replica) takeOver(ctx context.Context, running *raft.Raft) (term uint64
 	for began := time.Now(); ; {
 		term = running.CurrentTerm()
 		err := r.ask(ctx, func(running *raft.Raft) raft.Future { return running.Barrier(0) })
+		if err == nil {
+			err = r.migrate(ctx)
+		}
 		switch {
 		case err == nil && running.CurrentTerm() == term:
 			return term, true // its leader has written the barrier in this term

@@ -24,7 +24,7 @@ type Outcome struct {
 type machine struct {
 	mu struct {
 		sync.RWMutex
-		state   *state.Machine
+		state   image
 		changed chan struct{} // closed and replaced after each change
 	}
 
@@ -43,14 +43,14 @@ type machine struct {
 func newMachine(f *failure, l limits, config Config) *machine {
 	m := &machine{failure: f, growth: newGrowth(l), archive: config.Archive, ended: config.Ended}
 	m.mu.changed = make(chan struct{})
-	m.setStateLocked(state.New())
+	m.mu.state.Machine = state.New()
+	m.observeLocked()
 	return m
 }
 
-// setStateLocked replaces the state.
-func (m *machine) setStateLocked(s *state.Machine) {
-	m.mu.state = s
-	s.Observe(func(c state.Command, changes []state.Change, err error) {
+// observeLocked must follow each replacement of the state.
+func (m *machine) observeLocked() {
+	m.mu.state.Observe(func(c state.Command, changes []state.Change, err error) {
 		for _, change := range changes {
 			if change.Before != nil && change.After.Status.Ended() {
 				m.ended(change.Before)
@@ -65,7 +65,7 @@ func (m *machine) setStateLocked(s *state.Machine) {
 func (m *machine) read(f func(*state.Machine)) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	f(m.mu.state)
+	f(m.mu.state.Machine)
 }
 
 func (m *machine) changed() <-chan struct{} {
@@ -85,31 +85,39 @@ func (m *machine) ApplyBatch(logs []*raft.Log) []any {
 		if log.Type != raft.LogCommand || m.failure.cause() != nil {
 			continue
 		}
-		commands, err := decodeEntry(log.Data)
+		wasMigrating := m.mu.state.migration != nil
+		outcomes, err := m.apply(log.Data)
 		if err != nil {
 			m.failure.set(fmt.Errorf("apply entry %d of the log: %w", log.Index, err))
 			continue
 		}
-		answers[i] = m.apply(commands)
+		answers[i] = outcomes
 		m.index.Store(log.Index)
 		if len(m.applied) > 0 {
 			m.archive.Observe(log.Index, m.applied)
 			m.applied = nil
 		}
 		m.growth.add(len(log.Data))
+		if wasMigrating && m.mu.state.migration == nil {
+			m.growth.compact() // so that no later start reads the old files
+		}
 	}
 	return answers
 }
 
-func (m *machine) apply(commands []state.Command) []Outcome {
-	outcomes := make([]Outcome, len(commands))
+func (m *machine) apply(data []byte) ([]Outcome, error) {
+	e, err := decodeEntry(data)
+	if err != nil {
+		return nil, err
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for i, c := range commands {
-		outcomes[i].Outcome, outcomes[i].Err = m.mu.state.Apply(c)
+	outcomes, err := m.mu.state.apply(e)
+	if e.migrated != nil {
+		m.observeLocked()
 	}
 	m.signalLocked()
-	return outcomes
+	return outcomes, err
 }
 
 func (m *machine) signalLocked() {
@@ -121,6 +129,9 @@ func (m *machine) signalLocked() {
 func (m *machine) Snapshot() (raft.FSMSnapshot, error) {
 	if err := m.failure.cause(); err != nil {
 		return nil, err
+	}
+	if m.mu.state.migration != nil {
+		return nil, raft.ErrNothingNewToSnapshot
 	}
 	m.growth.begin()
 	return &snapshot{state: m.mu.state.Snapshot(), growth: m.growth, archive: m.archive}, nil
@@ -136,7 +147,8 @@ func (m *machine) Restore(from io.ReadCloser) error {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.setStateLocked(restored)
+	m.mu.state = *restored
+	m.observeLocked()
 	if m.archive != nil && !m.own {
 		m.archive.Restored()
 	}

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/hashicorp/raft"
 	wal "github.com/hashicorp/raft-wal"
@@ -21,11 +22,12 @@ import (
 func (r *Replica) Needed() (map[string]bool, error) {
 	needed := map[string]bool{}
 	applied := r.machine.index.Load() // before the state is read, which then has at least this entry
-	r.Read(func(m *state.Machine) { addNeeded(needed, m) })
+	migrating := r.machine.migrating()
+	r.Read(func(m *state.Machine) { addNeeded(needed, m.Snapshot()) })
 	r.mu.Lock()
 	replayed := r.mu.disk != nil && applied >= r.mu.replays
 	r.mu.Unlock()
-	if replayed {
+	if replayed && !migrating {
 		return needed, nil
 	}
 	logged := r.logged.Load()
@@ -36,15 +38,17 @@ func (r *Replica) Needed() (map[string]bool, error) {
 		}
 		r.logged.Store(logged)
 	}
-	if applied == 0 || applied < logged.lastCommand {
+	if migrating || applied == 0 || applied < logged.lastCommand {
 		maps.Copy(needed, logged.needed)
 	}
 	return needed, nil
 }
 
-func addNeeded(needed map[string]bool, m *state.Machine) {
-	for _, j := range append(m.Active(), m.Leftovers()...) {
-		needed[j.Code.Plugin], needed[j.Code.Program], needed[j.Environment.Files] = true, true, true
+func addNeeded(needed map[string]bool, s state.Snapshot) {
+	for _, j := range s.Jobs {
+		if !j.Status.Ended() || j.Leftovers {
+			needed[j.Code.Plugin], needed[j.Code.Program], needed[j.Environment.Files] = true, true, true
+		}
 	}
 }
 
@@ -71,10 +75,10 @@ func readNeeds(dir string) (*loggedNeeds, error) {
 	logged := &loggedNeeds{needed: map[string]bool{}}
 	for i := range log.records {
 		if len(log.records)-i <= uncommitted {
-			addNeeded(logged.needed, m)
+			addNeeded(logged.needed, m.Snapshot())
 		}
 		index := log.first + uint64(i)
-		isCommand, err := replay(m, &disk{store: log}, index)
+		isCommand, err := m.replay(&disk{store: log}, index)
 		if err != nil {
 			return nil, fmt.Errorf("read entry %d: %w", index, err)
 		}
@@ -82,7 +86,11 @@ func readNeeds(dir string) (*loggedNeeds, error) {
 			logged.lastCommand = index
 		}
 	}
-	addNeeded(logged.needed, m)
+	last, err := m.whole(time.Now())
+	if err != nil {
+		return nil, err
+	}
+	addNeeded(logged.needed, last)
 	return logged, nil
 }
 

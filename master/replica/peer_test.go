@@ -62,7 +62,7 @@ func (p *peer) grow(last uint64) *peer {
 func (p *peer) stateAt(index uint64) *state.Machine {
 	m := newMachine(newFailure(), defaultLimits, Config{})
 	m.ApplyBatch(p.log[:index])
-	return m.mu.state
+	return m.mu.state.Machine
 }
 
 func (p *peer) request(request *raft.AppendEntriesRequest) bool {

@@ -35,6 +35,8 @@ type Replica struct {
 	logged    atomic.Pointer[loggedNeeds] // nil until Needed has read the files
 	// transferTimeout is how long a new leader waits for a transfer of leadership that started in an earlier term.
 	transferTimeout time.Duration
+	// migratedPartBytes is how much of a migrated state goes into one entry.
+	migratedPartBytes int
 
 	mu struct {
 		sync.Mutex
@@ -62,7 +64,8 @@ func open(config Config, l limits) (*Replica, error) {
 	f := newFailure()
 	r := &Replica{
 		config: config, directory: d, failure: f, machine: newMachine(f, l, config), committer: newCommitter(), stream: newStream(config),
-		transferTimeout: 2 * transportTimeout, started: make(chan struct{}), stopped: make(chan struct{}),
+		transferTimeout: 2 * transportTimeout, migratedPartBytes: packBytes,
+		started: make(chan struct{}), stopped: make(chan struct{}),
 	}
 	g := &r.stream.generation
 	g.number.Store(d.identity.Generation)
@@ -91,6 +94,9 @@ func (r *Replica) Changed() <-chan struct{} { return r.machine.changed() }
 
 // Replayed reports whether the state has at least what it had when an earlier process ended. Before that, it may lack jobs.
 func (r *Replica) Replayed() bool {
+	if r.machine.migrating() {
+		return false
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.mu.raft != nil && r.mu.raft.AppliedIndex() >= r.mu.replays

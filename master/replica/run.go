@@ -34,6 +34,9 @@ func (r *Replica) runNode(ctx context.Context, open func(Config, *failure) (stor
 	if err != nil {
 		return fmt.Errorf("open the snapshots: %w", err)
 	}
+	if err := r.directory.raiseFormat(r.config.reserve); err != nil {
+		return fmt.Errorf("write the replica's identity: %w", err)
+	}
 	log, err := open(r.config, r.failure)
 	if err != nil {
 		return fmt.Errorf("open the log: %w", err)
@@ -131,8 +134,7 @@ func (r *Replica) takeSnapshot(ctx context.Context) bool {
 	return taken
 }
 
-// snapshotIfIdle takes a last snapshot if all jobs have ended. The next start then applies no entry, and an earlier version can read a snapshot
-// of ended jobs even if it can't read their commands. So the masters of an idle cluster can be rolled back.
+// snapshotIfIdle takes a last snapshot if all jobs have ended. The next start then applies no entry.
 func (r *Replica) snapshotIfIdle(ctx context.Context) {
 	idle := false
 	r.Read(func(m *state.Machine) { idle = m.HasJobs() && len(m.Active()) == 0 })

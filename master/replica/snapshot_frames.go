@@ -80,6 +80,7 @@ func (w *frameWriter) end() error {
 // frameReader reads what a frameWriter has written.
 type frameReader struct {
 	from    *bufio.Reader
+	format  uint32
 	sum     uint32
 	records uint64
 	bytes   int64
@@ -94,8 +95,9 @@ func newFrameReader(from io.Reader) (*frameReader, error) {
 	if string(header[:len(snapshotMagic)]) != snapshotMagic {
 		return nil, fmt.Errorf("it does not start like a snapshot: %w", errDamaged)
 	}
-	if v := binary.LittleEndian.Uint32(header[len(snapshotMagic):]); v != format {
-		return nil, versionError(int(v))
+	r.format = binary.LittleEndian.Uint32(header[len(snapshotMagic):])
+	if r.format != format && r.format != oldFormat {
+		return nil, versionError(int(r.format))
 	}
 	r.sum, r.bytes = crc32.Checksum(header, castagnoli), int64(len(header))
 	return r, nil

@@ -25,12 +25,18 @@ type loader struct {
 }
 
 // readSnapshot reads a snapshot from writeSnapshot. It also returns the size in bytes.
-func readSnapshot(from io.Reader) (*state.Machine, int64, error) {
+func readSnapshot(from io.Reader) (*image, int64, error) {
 	r, err := newFrameReader(from)
 	if err != nil {
 		return nil, 0, err
 	}
 	var l loader
+	var s image
+	add := l.add
+	if r.format == oldFormat {
+		s.migration = newMigration()
+		add = func(record *api.SnapshotRecord) error { return l.addOld(record, s.migration) }
+	}
 	for {
 		record, err := r.next()
 		if err != nil {
@@ -39,22 +45,21 @@ func readSnapshot(from io.Reader) (*state.Machine, int64, error) {
 		if record == nil {
 			break
 		}
-		if err := l.add(record); err != nil {
+		if err := add(record); err != nil {
 			return nil, 0, fmt.Errorf("record %d: %w", r.records, err)
 		}
 	}
 	if err := l.endJob(); err != nil {
 		return nil, 0, err
 	}
-	m, err := state.Restore(l.snapshot)
-	return m, r.bytes, err
+	s.Machine, err = state.Restore(l.snapshot)
+	return &s, r.bytes, err
 }
 
 func (l *loader) add(record *api.SnapshotRecord) error {
 	switch m := record.GetRecord().(type) {
 	case *api.SnapshotRecord_Head_:
 		l.snapshot.Epoch = m.Head.GetEpoch()
-		l.snapshot.Version = max(m.Head.GetVersion(), m.Head.GetLaterVersion(), m.Head.GetLatestVersion())
 	case *api.SnapshotRecord_Worker_:
 		w := m.Worker
 		l.snapshot.Workers = append(l.snapshot.Workers, state.Worker{
@@ -75,18 +80,6 @@ func (l *loader) add(record *api.SnapshotRecord) error {
 		l.snapshot.Quotas[m.Quota.GetUser()] = QuotaSettings(m.Quota)
 	case *api.SnapshotRecord_Job_:
 		return l.job(m.Job)
-	case *api.SnapshotRecord_JobWithProgram:
-		return l.job(m.JobWithProgram)
-	case *api.SnapshotRecord_JobWithFilters:
-		return l.job(m.JobWithFilters)
-	case *api.SnapshotRecord_JobWithProtocol:
-		return l.job(m.JobWithProtocol)
-	case *api.SnapshotRecord_JobWithPlan:
-		return l.job(m.JobWithPlan)
-	case *api.SnapshotRecord_JobWithVersion4:
-		return l.job(m.JobWithVersion4)
-	case *api.SnapshotRecord_JobWithVersion5:
-		return l.job(m.JobWithVersion5)
 	case *api.SnapshotRecord_Splits:
 		return l.splits(m.Splits)
 	case *api.SnapshotRecord_Stage_:
@@ -117,17 +110,19 @@ func (l *loader) job(m *api.SnapshotRecord_Job) error {
 	if err != nil {
 		return err
 	}
-	logged, err := m.GetPlan().Plan()
+	p, err := m.GetPlan().Plan()
 	if err != nil {
 		return err
 	}
-	p := cmp.Or(logged, &plan.Plan{})
+	if p == nil {
+		return fmt.Errorf("job %s has no plan", m.GetId())
+	}
 	l.saved = &state.Saved{
 		Job: state.Job{
 			ID: m.GetId(), Graph: graph, Settings: settings(m.GetSettings()), Code: codeOf(m), Args: api.Strings(m.GetArgs()), User: m.GetUser(),
 			Status: state.Status(m.GetStatus()), Decided: m.GetDecided(), Failure: failure, Environment: environment(m.GetEnvironment()),
 			Unlisted: m.GetUnlisted(), Replans: int(m.GetReplans()), Leftovers: m.GetLeftovers(), Resets: int(m.GetResets()), Restarts: int(m.GetRestarts()),
-			Moves: int(m.GetMoves()), Legacy: logged == nil, RulesID: p.RulesID, Notes: p.Notes,
+			Moves: int(m.GetMoves()), RulesID: p.RulesID, Notes: p.Notes,
 			Submitted: timeOf(m.GetSubmittedUnixNanos()), Started: timeOf(m.GetStartedUnixNanos()), Finished: timeOf(m.GetFinishedUnixNanos()),
 			Usage: state.Usage{CPU: time.Duration(m.GetCpuNanos()), PeakBytes: m.GetPeakBytes()},
 		},
@@ -159,7 +154,8 @@ func (l *loader) job(m *api.SnapshotRecord_Job) error {
 		l.saved.Job.Quarantined = append(l.saved.Job.Quarantined, &state.Quarantined{Stage: int(saved.GetStage()), Task: int(saved.GetTask()), Quarantine: *q})
 	}
 	for _, e := range m.GetEvents() {
-		l.saved.Job.Events = append(l.saved.Job.Events, state.Event{At: timeOf(e.GetAtUnixNanos()), Text: e.GetText()})
+		event := state.Event{At: timeOf(e.GetAtUnixNanos()), Text: e.GetText(), Incident: incident(e.GetIncident())}
+		l.saved.Job.Events = append(l.saved.Job.Events, event)
 	}
 	return nil
 }
@@ -191,11 +187,9 @@ func (l *loader) stage(m *api.SnapshotRecord_Stage) error {
 	if err != nil {
 		return err
 	}
-	spec := plan.Spec{Stage: *planned, InputBytes: m.GetInputBytes()}
-	if !l.saved.Job.Legacy {
-		if spec, err = m.GetSpec().Plan(planned); err != nil {
-			return err
-		}
+	spec, err := m.GetSpec().Plan(planned)
+	if err != nil {
+		return err
 	}
 	metrics, err := m.GetMetrics().Plan()
 	if err != nil {
@@ -307,6 +301,6 @@ func failureFrom(m *api.SnapshotRecord_Failure) (*state.Failure, error) {
 	class, err := classOf(m.GetClass())
 	return &state.Failure{
 		Attempt: attempt(m.GetAttempt()), Worker: m.GetWorker(), Class: class, Message: m.GetMessage(),
-		At: timeOf(m.GetAtUnixNanos()), ExceededBytes: m.GetExceededBytes(), Ending: ending(m),
+		At: timeOf(m.GetAtUnixNanos()), ExceededBytes: m.GetExceededBytes(), Ending: state.Ending(m.GetEnding()),
 	}, err
 }

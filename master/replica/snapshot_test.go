@@ -37,7 +37,6 @@ func fullStateOf(t testing.TB, prepare func(state.Submit) state.Submit) *state.M
 	}
 	apply(state.Register{Worker: "w1", Incarnation: "x", Address: "127.0.0.1:1", At: epoch},
 		state.Register{Worker: "w2", Incarnation: "y", Address: "127.0.0.1:2", At: epoch})
-	apply(state.Raise{Version: 4})
 	w2, _ := m.Worker("w2")
 	for _, id := range []string{"waiting", "running", "done", "failed", "cancelled"} {
 		submit := shuffleJob(id)
@@ -169,10 +168,11 @@ func encodeSnapshot(t testing.TB, m *state.Machine) []byte {
 
 func TestListingMustFitItsJob(t *testing.T) {
 	for _, published := range []int{0, 99} {
-		s := legacy(loopJob())
+		s := loopJob()
 		s.Graph.Earlier.Published = []int{published}
-		if _, err := state.New().Apply(s); err == nil || !strings.Contains(err.Error(), "does not fit its operators") {
-			t.Errorf("operator %d: %v", published, err)
+		abort, _ := planlog.New().Submit(s).(state.Abort)
+		if !strings.Contains(abort.Message, "does not fit its operators") {
+			t.Errorf("operator %d: %q", published, abort.Message)
 		}
 	}
 }
@@ -182,7 +182,6 @@ func TestSnapshotKeepsEverything(t *testing.T) {
 	otherBuild.Rules.GroupBytes = 1
 	for name, prepare := range map[string]func(state.Submit) state.Submit{
 		"logged": planned,
-		"legacy": legacy,
 		"planned by another build": func(c state.Submit) state.Submit {
 			c.Graph.PlanVersion = plan.Version
 			return otherBuild.Submit(c).(state.Submit)
@@ -208,7 +207,6 @@ func TestSnapshotKeepsChecksums(t *testing.T) {
 	}
 	apply(state.Register{Worker: "w1", Incarnation: "x", At: epoch})
 	apply(state.Register{Worker: "w2", Incarnation: "y", At: epoch})
-	apply(state.Raise{Version: 4})
 	apply(loopJob())
 	for !m.Job("loop").Stages[0].Complete() {
 		apply(loopStep(m))
@@ -229,10 +227,11 @@ func TestSnapshotKeepsChecksums(t *testing.T) {
 
 func checkSnapshot(t *testing.T, before *state.Machine) {
 	t.Helper()
-	after, _, err := readSnapshot(bytes.NewReader(encodeSnapshot(t, before)))
+	loaded, _, err := readSnapshot(bytes.NewReader(encodeSnapshot(t, before)))
 	if err != nil {
 		t.Fatal(err)
 	}
+	after := loaded.Machine
 	if !reflect.DeepEqual(after, before) {
 		for _, j := range before.Jobs() {
 			if have := after.Job(j.ID); !reflect.DeepEqual(have, j) {
@@ -350,7 +349,7 @@ func FuzzReadSnapshot(f *testing.F) {
 	f.Add(encodeSnapshot(f, fullState(f)))
 	f.Fuzz(func(t *testing.T, content []byte) {
 		m, _, err := readSnapshot(bytes.NewReader(content))
-		if err == nil && !bytes.Equal(encodeSnapshot(t, m), content) {
+		if err == nil && !bytes.Equal(encodeSnapshot(t, m.Machine), content) {
 			t.Error("other bytes than a writer's are accepted")
 		}
 	})

@@ -23,9 +23,7 @@ func writeSnapshot(to io.Writer, s *state.Snapshot) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	head := &api.SnapshotRecord_Head{Epoch: s.Epoch}
-	head.Version, head.LaterVersion, head.LatestVersion = versionFields(s.Version)
-	w.add(&api.SnapshotRecord{Record: &api.SnapshotRecord_Head_{Head: head}})
+	w.add(&api.SnapshotRecord{Record: &api.SnapshotRecord_Head_{Head: &api.SnapshotRecord_Head{Epoch: s.Epoch}}})
 	for _, worker := range s.Workers {
 		w.add(workerRecord(worker))
 	}
@@ -62,7 +60,7 @@ func (w *frameWriter) job(s state.Saved) {
 	}
 	for i := range s.Stages {
 		stage := &s.Stages[i]
-		w.add(stageRecord(stage, s.Job.Legacy))
+		w.add(stageRecord(stage))
 		w.tasks(stage, s.Splits[stage.Stage.Root])
 	}
 	for _, node := range slices.Sorted(maps.Keys(s.Bytes)) {
@@ -88,20 +86,11 @@ func jobRecord(s *state.Saved) *api.SnapshotRecord {
 		m.Quarantined = append(m.Quarantined, &api.SnapshotRecord_Quarantined{Stage: narrow(q.Stage), Task: narrow(q.Task), Quarantine: api.QuarantineOf(&q.Quarantine)})
 	}
 	for _, e := range j.Events {
-		m.Events = append(m.Events, &api.SnapshotRecord_Event{AtUnixNanos: nanos(e.At), Text: e.Text})
+		event := &api.SnapshotRecord_Event{AtUnixNanos: nanos(e.At), Text: e.Text, Incident: incidentOf(e.Incident)}
+		m.Events = append(m.Events, event)
 	}
-	if !j.Legacy {
-		m.Plan = api.JobPlanOf(&plan.Plan{Loops: j.LoopSpecs(), Notes: j.Notes, RulesID: j.RulesID})
-	}
-	switch {
-	case j.Code.Protocol >= protocol5: // even if it has ended, because earlier masters don't know all of its nodes
-		return &api.SnapshotRecord{Record: &api.SnapshotRecord_JobWithVersion5{JobWithVersion5: m}}
-	case j.Legacy || j.Status.Ended():
-		return legacyJobRecord(j, m)
-	case needsVersion4(j.Code, j.Graph):
-		return &api.SnapshotRecord{Record: &api.SnapshotRecord_JobWithVersion4{JobWithVersion4: m}}
-	}
-	return &api.SnapshotRecord{Record: &api.SnapshotRecord_JobWithPlan{JobWithPlan: m}}
+	m.Plan = api.JobPlanOf(&plan.Plan{Loops: j.LoopSpecs(), Notes: j.Notes, RulesID: j.RulesID})
+	return &api.SnapshotRecord{Record: &api.SnapshotRecord_Job_{Job: m}}
 }
 
 // splits writes the splits of a node. It writes at least one record, because a node without splits is not the same as
@@ -120,15 +109,13 @@ func (w *frameWriter) splits(node int, splits []plan.Split) {
 	w.add(&api.SnapshotRecord{Record: &api.SnapshotRecord_Splits{Splits: m}})
 }
 
-func stageRecord(s *state.SavedStage, legacy bool) *api.SnapshotRecord {
+func stageRecord(s *state.SavedStage) *api.SnapshotRecord {
 	m := &api.SnapshotRecord_Stage{
 		Stage: api.StageOf(&s.Stage.Stage), Committed: narrow(s.Stage.Committed), Failed: narrow(s.Stage.Failed), InputBytes: s.Stage.InputBytes,
 		Metrics: api.MetricsOf(s.Stage.Metrics), StartedUnixNanos: nanos(s.Stage.Started), FinishedUnixNanos: nanos(s.Stage.Finished),
 		Tasks: narrow(s.Len), Skew: api.SkewOf(s.Stage.Skew), Skipped: s.Stage.Skipped,
 		FirstAttempt: narrow(s.Stage.FirstAttempt), EarlierTasks: int64(s.Stage.EarlierTasks), EarlierNanos: int64(s.Stage.EarlierTime),
-	}
-	if !legacy {
-		m.Spec = api.StageSpecOf(&s.Stage.Spec)
+		Spec: api.StageSpecOf(&s.Stage.Spec),
 	}
 	return &api.SnapshotRecord{Record: &api.SnapshotRecord_Stage_{Stage: m}}
 }

@@ -16,7 +16,7 @@ func planned(b *testing.B, n int) (*Machine, *Job) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	if o, err = m.Apply(Plan{Job: "a", Tasks: nextTasks(b, o.Job)}); err != nil {
+	if o, err = m.Apply(nextPlan(b, o.Job)); err != nil {
 		b.Fatal(err)
 	}
 	return m, o.Job
@@ -74,11 +74,8 @@ func BenchmarkMemory(b *testing.B) {
 		m := New()
 		g, _ := parseGraph(b, "read 0\nshuffle 256 0\nwrite 1")
 		splits := make([]plan.Split, tasks)
-		decoded := make([]plan.Split, tasks)
-		for _, list := range [][]plan.Split{splits, decoded} {
-			for i := range list {
-				list[i] = plan.Split{Files: []plan.FileRange{{Path: fmt.Sprintf("/data/input/part-%05d.txt", i), Length: 1, Size: 1}}, Bytes: 1}
-			}
+		for i := range splits {
+			splits[i] = plan.Split{Files: []plan.FileRange{{Path: fmt.Sprintf("/data/input/part-%05d.txt", i), Length: 1, Size: 1}}, Bytes: 1}
 		}
 		if _, err := m.Apply(Planner.Submit(Submit{ID: "wordcount-7f3a", Graph: g, Splits: map[int][]plan.Split{0: splits}})); err != nil {
 			b.Fatal(err)
@@ -87,11 +84,7 @@ func BenchmarkMemory(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		plans := make([]plan.Task, tasks)
-		for i := range plans {
-			plans[i] = plan.Task{Index: i, Split: &decoded[i]}
-		}
-		if _, err := m.Apply(Plan{Job: "wordcount-7f3a", Tasks: plans}); err != nil {
+		if _, err := m.Apply(nextPlan(b, m.Job("wordcount-7f3a"))); err != nil {
 			b.Fatal(err)
 		}
 		for i := range tasks {

@@ -45,9 +45,7 @@ func TestStartOverForgetsQuarantine(t *testing.T) {
 func TestDamagedCheckpointStaysUnused(t *testing.T) {
 	g, splits := parseGraph(t, oneCheckpoint)
 	g.StoredOf(1).Seal = &plan.Seal{Layout: planner.NewReuse(g, drive(t, g, splits).job().Executed(), "", nil).Layout(1), Pieces: []plan.Part{{Name: "stored"}}}
-	for _, legacy := range []bool{false, true} {
-		checkDamage(t, driveAs(t, g, splits, legacy))
-	}
+	checkDamage(t, drive(t, g, splits))
 }
 
 func checkDamage(t *testing.T, d *driver) {

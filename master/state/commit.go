@@ -119,7 +119,7 @@ func (j *Job) win(t *Task, c *Commit) *Job {
 	won.Counters, won.Metrics = c.Result.Counters, c.Result.Metrics
 	won.Checksums = c.Result.Checksums
 	stage := *j.Stages[t.Stage]
-	if !j.Legacy && len(c.Result.Folded) <= len(stage.Outputs) { // the job's own process has sent them
+	if len(c.Result.Folded) <= len(stage.Outputs) { // the job's own process has sent them
 		won.Folded = c.Result.Folded
 	}
 	won.Continues = stage.Loop != 0 && slices.ContainsFunc(c.Result.Shuffles, func(out plan.ShuffleOutput) bool {

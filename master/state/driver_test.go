@@ -16,14 +16,9 @@ type driver struct {
 // drive submits a job that may quarantine a few records.
 func drive(t *testing.T, g *plan.Graph, splits map[int][]plan.Split) *driver {
 	t.Helper()
-	return driveAs(t, g, splits, false)
-}
-
-func driveAs(t *testing.T, g *plan.Graph, splits map[int][]plan.Split, legacy bool) *driver {
-	t.Helper()
 	d := &driver{t: t, machine: New()}
 	d.worker = d.register("w1")
-	d.apply(Planner.Submit(Submit{ID: "a", Graph: g, Splits: splits, Legacy: legacy, Settings: Settings{MaxFailedRecords: 10}}))
+	d.apply(Planner.Submit(Submit{ID: "a", Graph: g, Splits: splits, Settings: Settings{MaxFailedRecords: 10}}))
 	return d
 }
 
@@ -97,9 +92,9 @@ func (d *driver) finish(stages ...int) {
 	}
 }
 
-// losePlan gives a new split to the connector that stage 0 reads. It takes the legacy command, which needs no attempt that has failed.
+// losePlan gives a new split to the connector that stage 0 reads, also if no attempt is left that could fail.
 // TestReplanFences checks that a failure has the same effect.
 func (d *driver) losePlan(split string) *Job {
-	d.t.Helper()
-	return d.apply(LegacyReplan{Job: "a", Number: d.job().Replans, Splits: []plan.Split{{Opaque: []string{split}}}}).Job
+	j, splits := d.job(), []plan.Split{{Opaque: []string{split}}}
+	return d.machine.replace(j, j.replaceSplits(j.Stages[0], splits, Failure{}, d.machine.workers))
 }

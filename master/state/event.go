@@ -41,7 +41,7 @@ func (c Note) apply(m *Machine) (Outcome, error) {
 func (j *Job) note(at time.Time, text string) *Job { return j.noteIncident(at, text, Incident{}) }
 
 // noteIncident is note with an incident. An event that is already there changes nothing, so a command may be sent
-// again. Incidents are not compared, because some masters may lack them.
+// again.
 func (j *Job) noteIncident(at time.Time, text string, incident Incident) *Job {
 	incident.Store, incident.Detail = cut(incident.Store, maxEventText), cut(incident.Detail, maxEventText)
 	e := Event{At: at, Text: cut(text, maxEventText), Incident: incident}

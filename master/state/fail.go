@@ -46,7 +46,7 @@ type Fail struct {
 	// Lost are the committed attempts whose output could not be read, for FetchFailed. Their tasks become pending
 	// again.
 	Lost []AttemptID
-	// ExceededBytes is as in Failure. It needs version 3 of the cluster.
+	// ExceededBytes is as in Failure.
 	ExceededBytes int64
 	// Damaged says that a stored piece could not be read, for FetchFailed.
 	Damaged bool

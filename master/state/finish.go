@@ -37,7 +37,7 @@ type Published struct {
 	Usage Usage
 }
 
-// Usage is what a job has used on a cluster. It is only shown, so a master before version 1.9 may drop it.
+// Usage is what a job has used on a cluster.
 type Usage struct {
 	CPU       time.Duration // of its executors and the programs that they start
 	PeakBytes int64         // the sum of each worker's peak
@@ -112,7 +112,7 @@ func (c Cancel) apply(m *Machine) (Outcome, error) {
 	before := m.jobs[c.Job]
 	o, err := m.change(c.Job, c.change)
 	if o.Job != before && c.User != "" {
-		m.noteAbout(o.Job, AuditEntry{User: c.User, Action: "cancel", Subject: c.Job, At: c.At})
+		m.noteAboutJob(AuditEntry{User: c.User, Action: "cancel", Subject: c.Job, At: c.At})
 	}
 	return o, err
 }
@@ -149,8 +149,8 @@ func (c Expire) change(j *Job) (*Job, error) {
 	return j.end(Failed, &why, c.At), nil
 }
 
-// The machine refuses Cancel and Expire once a commit is decided, and masters of all versions must agree on that. But the owner may know that
-// every try of the commit has rolled back. It then ends the job with Abort.
+// The machine refuses Cancel and Expire once a commit is decided. But the owner may know that every try of the commit
+// has rolled back. It then ends the job with Abort.
 
 // AfterRollback returns the command that cancels a job whose commit is decided, has published nothing, and is not being tried.
 func (c Cancel) AfterRollback() Abort {

@@ -10,7 +10,6 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/plan"
-	"fletch/internal/plan/planner"
 )
 
 // fataler is a *testing.T or a *rapid.T.
@@ -107,16 +106,6 @@ func parseClass(t fataler, s string) fault.Class {
 	}
 	t.Fatalf("unknown class %s", s)
 	return 0
-}
-
-// nextTasks returns the tasks of nextPlan, each with its split.
-func nextTasks(t fataler, j *Job) []plan.Task {
-	c := nextPlan(t, j)
-	tasks, err := planner.Tasks(j.Plan().Stages, j.splits, c.Divisions)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return append(tasks, c.Tasks...)
 }
 
 // nextPlan returns the command that the job's facts ask for.

@@ -23,14 +23,14 @@ const (
 	maxKept = 128 << 10
 )
 
-// add remembers an ended job. It returns the jobs that no longer fit and are forgotten: the oldest of the user who has most. A legacy job displaces
-// the oldest of all, because masters of version 1.8 may apply its end too. The cluster's version can't decide that, as a master may have lost it.
+// add remembers an ended job. It returns the jobs that no longer fit and are forgotten: the oldest of all if it is no
+// longer protected, and otherwise the oldest of the user who has most.
 func (h *history) add(j *Job) (forgotten []*Job) {
 	h.jobs = append(h.jobs, j)
 	h.weight += j.weight()
 	for len(h.jobs) > maxHistory || h.weight > maxHistoryBytes && len(h.jobs) > 1 {
 		i := 0
-		if !j.Legacy && j.Finished.Sub(h.jobs[0].Finished) < protectedFor {
+		if j.Finished.Sub(h.jobs[0].Finished) < protectedFor {
 			i = evictee(h.jobs[:len(h.jobs)-1], func(old *Job) (string, int64) {
 				if len(h.jobs) > maxHistory {
 					return old.Owner(), 1
@@ -105,8 +105,8 @@ const (
 	entryBytes  = 64
 )
 
-// weight estimates the bytes that an ended job takes. It decides which jobs are forgotten, so it must be the same in every build, and counts
-// nothing that a master of an earlier version would drop.
+// weight estimates the bytes that an ended job takes. It decides which jobs are forgotten, so it must be the same on
+// every master.
 func (j *Job) weight() int64 {
 	n := recordBytes + plan.GraphBytes(j.Graph) + splitsBytes(j.splits) + plan.TextBytes(j.Args) + int64(len(j.User)+len(j.Code.Plugin)+len(j.Code.Program))
 	for _, s := range j.Stages {

@@ -69,7 +69,7 @@ func TestHeavyGraphsAreOutlined(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if w := after.Job.weight(); w != 54_212 { // as in version 1.8; masters with other weights would forget other jobs
+	if w := after.Job.weight(); w != 54_212 { // masters with other weights would forget other jobs
 		t.Errorf("it weighs %d bytes", w)
 	}
 	n := after.Job.Graph.Nodes
@@ -119,18 +119,17 @@ func TestHistoryGoesByTheEnd(t *testing.T) {
 func TestHistoryIsShared(t *testing.T) {
 	g, splits := parseGraph(t, "read 1\nwrite 0")
 	for name, test := range map[string]struct {
-		jobs, bytes  int
-		later        time.Duration
-		legacy, kept bool
+		jobs, bytes int
+		later       time.Duration
+		kept        bool
 	}{
-		"many jobs":      {jobs: maxHistory, kept: true},
-		"large jobs":     {jobs: 70, bytes: 1 << 20, kept: true},
-		"bob has left":   {jobs: maxHistory, later: protectedFor},
-		"the log of 1.8": {jobs: maxHistory, legacy: true},
+		"many jobs":    {jobs: maxHistory, kept: true},
+		"large jobs":   {jobs: 70, bytes: 1 << 20, kept: true},
+		"bob has left": {jobs: maxHistory, later: protectedFor},
 	} {
 		m := New()
 		run := func(id, user string, at time.Time, args ...string) {
-			submit := Submit{ID: id, Graph: g, Splits: splits, User: user, At: at, Args: args, Legacy: test.legacy}
+			submit := Submit{ID: id, Graph: g, Splits: splits, User: user, At: at, Args: args}
 			for _, c := range []Command{Planner.Submit(submit), Cancel{Job: id, User: user, At: at}} {
 				if _, err := m.Apply(c); err != nil {
 					t.Fatal(err)

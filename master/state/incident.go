@@ -3,7 +3,7 @@ package state
 import "fletch/internal/diag/outage"
 
 // Incident is the typed form of an event that costs a job time. It passes through the journal to the advice. The state
-// does not depend on it, and snapshots omit it.
+// does not depend on it.
 type Incident struct {
 	Kind    IncidentKind `json:"kind"`
 	Stage   int          `json:"stage,omitempty"`

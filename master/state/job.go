@@ -119,9 +119,6 @@ type Job struct {
 	Args     []string
 	User     string // the user who submitted it
 	Status   Status
-	// Legacy says that the job's commands have no plan, because a master of version 1.8 or earlier has written them or may have to apply
-	// them. It never changes while the job runs.
-	Legacy bool
 	// RulesID and Notes are those of its plan.
 	RulesID string
 	Notes   []string
@@ -138,7 +135,7 @@ type Job struct {
 	Restarts int
 	// Moves is how many Move commands have changed the job.
 	Moves int
-	// Leftovers says that the job has ended, and that its sinks may still have what it staged: see Cleaned. Masters before version 1.8 drop it.
+	// Leftovers says that the job has ended, and that its sinks may still have what it staged: see Cleaned.
 	Leftovers bool
 
 	// Environment is zero once the job has ended and has no leftovers.

@@ -10,7 +10,7 @@ import (
 type Listed struct {
 	Job string
 	plan.Listing
-	Plan *plan.Plan // nil for a legacy job; must not change any more
+	Plan *plan.Plan // must not change any more
 }
 
 func (c Listed) apply(m *Machine) (Outcome, error) { return m.change(c.Job, c.change) }
@@ -21,23 +21,18 @@ func (c Listed) change(j *Job) (*Job, error) {
 	}
 	after := *j
 	after.Graph = c.Graph(j.Graph)
-	if err := after.adopt(c.Splits, c.Plan, j.Legacy && j.legacyLookups()); err != nil {
+	if err := after.adopt(c.Splits, c.Plan); err != nil {
 		return j, err
 	}
 	return &after, nil
 }
 
-// adopt gives a new snapshot its splits and its plan. Lookups is Submit.Lookups.
-func (j *Job) adopt(splits map[int][]plan.Split, p *plan.Plan, lookups bool) (err error) {
-	switch {
-	case j.Legacy:
-		p, err = j.legacyPlan(splits, lookups)
-	case p == nil:
-		err = fmt.Errorf("job %s has no plan", j.ID)
-	default:
-		err = p.Check(j.Graph)
+// adopt gives a new snapshot its splits and its plan.
+func (j *Job) adopt(splits map[int][]plan.Split, p *plan.Plan) error {
+	if p == nil {
+		return fmt.Errorf("job %s has no plan", j.ID)
 	}
-	if err != nil {
+	if err := p.Check(j.Graph); err != nil {
 		return err
 	}
 	j.Unlisted, j.splits, j.RulesID, j.Notes = false, splits, p.RulesID, p.Notes

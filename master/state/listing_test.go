@@ -10,11 +10,6 @@ import (
 
 // TestReplanFences checks that nothing which was made from a lost plan is accepted afterwards.
 func TestReplanFences(t *testing.T) {
-	t.Run("logged", func(t *testing.T) { checkReplanFences(t, false) })
-	t.Run("legacy", func(t *testing.T) { checkReplanFences(t, true) })
-}
-
-func checkReplanFences(t *testing.T, legacy bool) {
 	m := New()
 	apply := func(c Command, refused bool) *Job {
 		t.Helper()
@@ -31,12 +26,8 @@ func checkReplanFences(t *testing.T, legacy bool) {
 		{ID: 0, Op: "Read", Source: &plan.Input{}, Connector: &plan.Connector{Name: "in"}},
 		{ID: 1, Op: "Write", Kind: plan.Sink, Inputs: []int{0}, Sink: &plan.Location{Path: "/out"}},
 	}}
-	j := apply(Submit{ID: "a", Graph: g, Unlisted: true, Legacy: legacy}, false)
+	j := apply(Submit{ID: "a", Graph: g, Unlisted: true}, false)
 	j = apply(Planner.Listed(j, plan.Listing{Splits: map[int][]plan.Split{0: splits("one")}}, j.Submitted), false)
-	if stale := Planner.Next(j, j.Submitted); legacy { // its tasks have copies of the splits
-		j = apply(LegacyReplan{Job: "a", Splits: splits("two")}, false)
-		apply(stale, true)
-	}
 	j = apply(Planner.Next(j, j.Submitted), false)
 	lose := func(j *Job, splits []plan.Split) Command {
 		return Planner.Replan(j, Fail{Attempt: AttemptID{Job: "a", Task: 1, StageAttempt: j.Stages[0].Task(1).StageAttempt, Number: uint64(j.Stages[0].Failed)}}, splits)
@@ -46,12 +37,10 @@ func checkReplanFences(t *testing.T, legacy bool) {
 		return Commit{Attempt: AttemptID{Job: "a", Task: task, StageAttempt: stageAttempt}, Result: plan.Result{Parts: []plan.Part{{Sink: 1, Partition: task}}}}
 	}
 	apply(commit(0, 0), false)
-	if !legacy {
-		fewer := lose(j, splits("two")).(Fail)
-		fewer.Replan.Splits = fewer.Replan.Splits[:1]
-		if j = apply(fewer, false); j.Replans > 0 || j.Stages[0].Failed != 1 {
-			t.Errorf("one split for two tasks: %d new plans, %d failures", j.Replans, j.Stages[0].Failed)
-		}
+	fewer := lose(j, splits("two")).(Fail)
+	fewer.Replan.Splits = fewer.Replan.Splits[:1]
+	if j = apply(fewer, false); j.Replans > 0 || j.Stages[0].Failed != 1 {
+		t.Errorf("one split for two tasks: %d new plans, %d failures", j.Replans, j.Stages[0].Failed)
 	}
 	late := lose(j, splits("late"))
 	j = apply(lose(j, splits("three")[:1]), false)

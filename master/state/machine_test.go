@@ -57,7 +57,7 @@ func TestRandomCommands(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := &world{m: New(), now: time.Unix(1, 0).UTC(), bytes: make(map[int][]int64), read: make(map[attempted]string)}
 		g, splits := parseGraph(t, rapid.SampledFrom(shapes).Draw(t, "shape"))
-		w.apply(t, Planner.Submit(Submit{ID: "a", Graph: g, Splits: splits, Legacy: rapid.Bool().Draw(t, "legacy"), Settings: Settings{MaxLost: rapid.IntRange(0, 9).Draw(t, "lost")}}))
+		w.apply(t, Planner.Submit(Submit{ID: "a", Graph: g, Splits: splits, Settings: Settings{MaxLost: rapid.IntRange(0, 9).Draw(t, "lost")}}))
 		b, _ := w.m.Apply(Planner.Submit(Submit{ID: "b", Graph: g, Splits: splits}))
 		if w.calm = rapid.Bool().Draw(t, "calm"); w.calm {
 			for _, worker := range []string{"w1", "w2", "w3"} {
@@ -514,7 +514,7 @@ func TestSnapshotsAreReadWhileCommandsApply(t *testing.T) {
 			fullText(j)
 		}
 	}()
-	o, _ = m.Apply(Plan{Job: "a", Tasks: nextTasks(t, o.Job)})
+	o, _ = m.Apply(nextPlan(t, o.Job))
 	for i := range 300 {
 		id := AttemptID{Job: "a", Task: i, Term: 1, Number: 1}
 		if i%3 == 0 {

@@ -13,9 +13,7 @@ import (
 type Plan struct {
 	Job       string
 	Divisions []plan.Division
-	// Tasks take the place of Divisions for a legacy job. They are whole stages, by stage and index, and must not change any more.
-	Tasks []plan.Task
-	Skip  []int
+	Skip      []int
 	// FirstAttempts is Job.FirstAttempts of the snapshot that was planned. The command is refused if the job's stages have been planned anew since.
 	FirstAttempts int64
 	At            time.Time
@@ -50,15 +48,6 @@ func (c Plan) change(j *Job, ws workers) (*Job, error) {
 			after, err = after.addTasks(tasks, c.Divisions[i].Skew, c.At)
 		}
 		if err != nil {
-			return j, err
-		}
-	}
-	for lo, hi := 0, 0; lo < len(c.Tasks); lo = hi {
-		for hi < len(c.Tasks) && c.Tasks[hi].Stage == c.Tasks[lo].Stage {
-			hi++
-		}
-		var err error
-		if after, err = after.addTasks(c.Tasks[lo:hi], nil, c.At); err != nil {
 			return j, err
 		}
 	}
@@ -106,9 +95,6 @@ func (j *Job) tasksOf(d *plan.Division) ([]plan.Task, error) {
 // checkPlan returns the stage that the tasks belong to. It fails if the stage can't have these tasks.
 func (j *Job) checkPlan(tasks []plan.Task) (*Stage, error) {
 	id := tasks[0].Stage
-	if id < 0 || id >= len(j.Stages) {
-		return nil, fmt.Errorf("plan of job %s: it has no stage %d", j.ID, id)
-	}
 	s := j.Stages[id]
 	if s.Skipped {
 		return nil, fault.WithClass(fault.Fenced, fmt.Errorf("stage %d is skipped", id))
@@ -119,37 +105,10 @@ func (j *Job) checkPlan(tasks []plan.Task) (*Stage, error) {
 	if !j.Runnable(id) {
 		return nil, fmt.Errorf("plan of job %s: what stage %d reads is not complete", j.ID, id)
 	}
-	if s.Connector != "" && !slices.EqualFunc(tasks, j.splits[s.Root], func(t plan.Task, split plan.Split) bool { return sameSplit(t.Split, &split) }) {
-		return nil, fault.WithClass(fault.Fenced, fmt.Errorf("the source of stage %d was planned again", id))
+	if tasks[0].FiltersJoin && s.Filter == nil {
+		return nil, fmt.Errorf("plan of job %s: stage %d has no filter for a join", j.ID, id)
 	}
-	return s, s.checkTasks(j, tasks)
-}
-
-// checkTasks checks that the tasks of a stage read all its partitions, in order and once. A sampling stage may leave
-// out partitions.
-func (s *Stage) checkTasks(j *Job, tasks []plan.Task) error {
-	source := s.Rule.Kind.ReadsSource()
-	ranges := s.Rule.Kind != plan.SlicedSplits && s.Rule.Kind != plan.CoalescedPartitions // plan.Division.Tasks has checked these
-	next := 0                                                                             // partition
-	for i, t := range tasks {
-		switch {
-		case t.Index != i:
-			return fmt.Errorf("plan of job %s: stage %d has task %d at index %d", j.ID, s.ID, t.Index, i)
-		case t.Orders != nil:
-			return fmt.Errorf("plan of job %s: stage %d, task %d has the orders of an attempt", j.ID, s.ID, i)
-		case source != (t.Split != nil):
-			return fmt.Errorf("plan of job %s: stage %d, task %d: a task has a split if, and only if, it reads a source", j.ID, s.ID, i)
-		case t.FiltersJoin && s.Filter == nil || t.FiltersJoin != tasks[0].FiltersJoin:
-			return fmt.Errorf("plan of job %s: stage %d, task %d: all tasks or none filter a join, and only if the stage has a filter", j.ID, s.ID, i)
-		case ranges && !source && (t.Lo < next || t.Lo > next && !s.Sampled || t.Hi <= t.Lo):
-			return fmt.Errorf("plan of job %s: stage %d, task %d reads partitions [%d, %d) after %d", j.ID, s.ID, i, t.Lo, t.Hi, next)
-		}
-		next = t.Hi
-	}
-	if ranges && (next > s.Partitions || next < s.Partitions && !s.Sampled) {
-		return fmt.Errorf("plan of job %s: stage %d reads %d of %d partitions", j.ID, s.ID, next, s.Partitions)
-	}
-	return nil
+	return s, nil
 }
 
 // samePlan returns an error unless the stage already has exactly these tasks.
@@ -167,7 +126,7 @@ func (s *Stage) samePlan(tasks []plan.Task) error {
 	return nil
 }
 
-// shareSplit makes a source's task refer to the job's own split if they are equal. A decoded command has a copy of each.
+// shareSplit makes a source's task refer to the job's own split if they are equal.
 func shareSplit(t plan.Task, splits []plan.Split) plan.Task {
 	if t.Split != nil && t.Index < len(splits) && sameSplit(t.Split, &splits[t.Index]) {
 		t.Split = &splits[t.Index]
@@ -188,9 +147,6 @@ func (j *Job) addTasks(tasks []plan.Task, skew *plan.Skew, at time.Time) (*Job, 
 	s, err := j.checkPlan(tasks)
 	if err != nil || s.Len() > 0 {
 		return j, err
-	}
-	if j.Legacy {
-		skew = j.legacySkew(s)
 	}
 	planned := *s
 	planned.Started, planned.Skew = at, skew

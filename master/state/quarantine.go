@@ -147,7 +147,7 @@ func (j *Job) quarantine(c *Commit) *Job {
 	return after.note(c.At, "the first record was set aside: "+line) // replicated state, so it can't be reworded
 }
 
-// tooManyFailed returns the error of the job. Like the texts of events, it is replicated state, so all versions must word it alike.
+// tooManyFailed returns the error of the job. Like the texts of events, it is replicated state, so all masters must word it alike.
 func (j *Job) tooManyFailed() string {
 	var first []string
 	for i := range j.Quarantined[:min(len(j.Quarantined), shownFailed)] {
@@ -177,12 +177,6 @@ func (j *Job) rerunEarlierPasses(c *Commit, ws workers) *Job {
 			tasks = append(tasks, q.Task)
 			after.Quarantined[i] = &Quarantined{earlier[0], q.Task, q.Quarantine}
 		}
-	}
-	// Leaders up to version 1.8 may have given the passes different tasks. Where their masters crash, the job fails. Where they find
-	// some task with such an index, so must this master, or it would rebuild another state from their log.
-	if slices.ContainsFunc(earlier, func(e int) bool { return slices.ContainsFunc(tasks, j.Stages[e].tasks.lacks) }) {
-		message := fmt.Sprintf("records fail in stage %d, and an earlier version has planned it so that they can't be quarantined: run the job again", s.ID)
-		return j.failAt(c, fault.Permanent, message)
 	}
 	why := Failure{Attempt: c.Attempt, Worker: c.Worker, At: c.At, Message: fmt.Sprintf("functions of stage %d fail on records that earlier stages have used", s.ID)}
 	l := newLoss(&after, ws, why)

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -16,7 +17,7 @@ func chain(t *testing.T) (*Machine, *Job) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if o, err = m.Apply(Plan{Job: "a", Tasks: nextTasks(t, o.Job)}); err != nil {
+	if o, err = m.Apply(nextPlan(t, o.Job)); err != nil {
 		t.Fatal(err)
 	}
 	return m, o.Job
@@ -34,39 +35,37 @@ func commitAll(t *testing.T, m *Machine, stage int) *Job {
 }
 
 func TestPlanIsRefused(t *testing.T) {
-	read := func(lo, hi int) plan.Task { return plan.Task{Stage: 1, Lo: lo, Hi: hi} }
-	number := func(tasks ...plan.Task) []plan.Task {
-		for i := range tasks {
-			tasks[i].Index = i
+	// divide returns a division whose shares begin and end at pairs of bounds.
+	divide := func(stage int, bounds ...int64) []plan.Division {
+		d := plan.Division{Stage: stage}
+		for pair := range slices.Chunk(bounds, 2) {
+			d.Shares = append(d.Shares, plan.Share{Lo: pair[0], Hi: pair[1]})
 		}
-		return tasks
+		return []plan.Division{d}
 	}
-	split := &plan.Split{}
-	first := &plan.Split{Files: []plan.FileRange{{Path: "0", Length: 8, Size: 8}}, Bytes: 8}
+	filtering := divide(1, 0, 4)
+	filtering[0].FiltersJoin = true
 	tests := []struct {
-		name  string
-		tasks []plan.Task
-		want  string
+		name      string
+		divisions []plan.Division
+		want      string
 	}{
-		{"no such stage", []plan.Task{{Stage: 2}}, "it has no stage 2"},
-		{"negative stage", []plan.Task{{Stage: -1}}, "it has no stage -1"},
-		{"planned otherwise", []plan.Task{{Stage: 0, Split: split}}, "stage 0 is planned already"},
-		{"planned with more", []plan.Task{{Stage: 0, Split: first}}, "stage 0 is planned already"},
-		{"planned with other splits", []plan.Task{{Split: split}, {Index: 1, Split: split}}, "stage 0 is planned already"},
-		{"index", []plan.Task{{Stage: 1, Index: 1, Hi: 4}}, "stage 1 has task 1 at index 0"},
-		{"split", number(plan.Task{Stage: 1, Hi: 4, Split: split}), "a task has a split if, and only if, it reads a source"},
-		{"gap", number(read(0, 2), read(3, 4)), "task 1 reads partitions [3, 4) after 2"},
-		{"overlap", number(read(0, 2), read(1, 4)), "task 1 reads partitions [1, 4) after 2"},
-		{"empty", number(read(0, 0), read(0, 4)), "task 0 reads partitions [0, 0) after 0"},
-		{"too few", number(read(0, 3)), "stage 1 reads 3 of 4 partitions"},
-		{"too many", number(read(0, 5)), "stage 1 reads 5 of 4 partitions"},
-		{"twice at once", append(number(read(0, 4)), plan.Task{Stage: 0, Split: split}), "stage 0 is planned already"},
+		{"no such stage", divide(2, 0, 1), "it has no stage 2"},
+		{"negative stage", divide(-1, 0, 1), "it has no stage -1"},
+		{"planned otherwise", divide(0, 0, 1), "stage 0"},
+		{"no filter", filtering, "stage 1 has no filter"},
+		{"gap", divide(1, 0, 2, 3, 4), "task 1 reads [3, 4) of 4, after 2"},
+		{"overlap", divide(1, 0, 2, 1, 4), "task 1 reads [1, 4) of 4, after 2"},
+		{"empty", divide(1, 0, 0, 0, 4), "task 0 reads [0, 0) of 4, after 0"},
+		{"too few", divide(1, 0, 3), "stage 1 read 3 of 4"},
+		{"too many", divide(1, 0, 5), "reads [0, 5) of 4"},
+		{"twice at once", append(divide(1, 0, 4), divide(1, 0, 2, 2, 4)...), "stage 1 is planned already"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			m, _ := chain(t)
 			j := commitAll(t, m, 0)
-			after, err := m.Apply(Plan{Job: "a", Tasks: test.tasks})
+			after, err := m.Apply(Plan{Job: "a", Divisions: test.divisions})
 			if err == nil || !strings.Contains(err.Error(), test.want) || after.Job != j {
 				t.Errorf("Plan: %v, want %q; changed: %v", err, test.want, after.Job != j)
 			}
@@ -92,7 +91,7 @@ func TestPlanIsRefused(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, err := m.Apply(Plan{Job: "a", Tasks: nextTasks(t, o.Job)}); err != nil {
+			if _, err := m.Apply(nextPlan(t, o.Job)); err != nil {
 				t.Fatal(err)
 			}
 			if test.after > 0 {
@@ -107,7 +106,7 @@ func TestPlanIsRefused(t *testing.T) {
 	}
 	t.Run("too early", func(t *testing.T) {
 		m, _ := chain(t)
-		if _, err := m.Apply(Plan{Job: "a", Tasks: number(read(0, 4))}); err == nil || !strings.Contains(err.Error(), "what stage 1 reads is not complete") {
+		if _, err := m.Apply(Plan{Job: "a", Divisions: divide(1, 0, 4)}); err == nil || !strings.Contains(err.Error(), "what stage 1 reads is not complete") {
 			t.Errorf("Plan: %v", err)
 		}
 	})
@@ -224,7 +223,7 @@ func TestManyLongMessagesAreCut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := m.Apply(Plan{Job: "a", Tasks: nextTasks(t, o.Job)}); err != nil {
+	if _, err := m.Apply(nextPlan(t, o.Job)); err != nil {
 		t.Fatal(err)
 	}
 	for i := range 1100 {

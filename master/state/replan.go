@@ -38,8 +38,6 @@ func (j *Job) replan(c *Fail, ws workers) *Job {
 	case s.Connector != "" && len(c.Replan.Splits) == s.Len():
 		return j.replaceSplits(s, c.Replan.Splits, Failure{Message: c.Message, At: c.At}, ws)
 	case !c.Damaged || j.Graph.Earlier == nil:
-	case j.Legacy:
-		return j.startOver(c, j.legacyPlanOfStages(j.DamagedAfter(s.ID)))
 	case p != nil && len(p.Stages) == len(j.Stages) && p.Check(j.Graph) == nil:
 		return j.startOver(c, p)
 	}

@@ -35,26 +35,22 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 //	active, jobs, workers, entries
 //
 // An epoch that is not given is the worker's own. Commands that change a job answer with its status and next action.
-// Each script runs with logged plans, and with legacy jobs.
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata/scripts", func(t *testing.T, file string) {
-		for _, legacy := range []bool{false, true} {
-			s := &script{m: New(), legacy: legacy}
-			datadriven.RunTest(t, file, func(t *testing.T, d *datadriven.TestData) string {
-				s.now = s.now.Add(time.Second)
-				if c := s.command(t, d); c != nil {
-					return s.apply(t, c)
-				}
-				return s.show(t, d)
-			})
-		}
+		s := &script{m: New()}
+		datadriven.RunTest(t, file, func(t *testing.T, d *datadriven.TestData) string {
+			s.now = s.now.Add(time.Second)
+			if c := s.command(t, d); c != nil {
+				return s.apply(t, c)
+			}
+			return s.show(t, d)
+		})
 	})
 }
 
 type script struct {
-	m      *Machine
-	now    time.Time
-	legacy bool
+	m   *Machine
+	now time.Time
 }
 
 func (s *script) apply(t *testing.T, c Command) string {
@@ -99,9 +95,6 @@ func (s *script) command(t *testing.T, d *datadriven.TestData) Command {
 		var deadline string
 		if d.MaybeScanArgs(t, "deadline", &deadline) {
 			c.Settings.Deadline, _ = time.ParseDuration(deadline)
-		}
-		if c.Legacy = s.legacy; c.Legacy {
-			return c
 		}
 		return Planner.Submit(c)
 	case "plan":

@@ -17,12 +17,14 @@ type Snapshot struct {
 	Audit   []AuditEntry // the latest last
 	Tokens  []Token
 	Quotas  map[string]QuotaSettings // by user
-	Version uint32                   // of the cluster
 }
 
 // Snapshot returns what the machine holds now. The cost grows with the number of jobs and workers.
 func (m *Machine) Snapshot() Snapshot {
-	return Snapshot{Jobs: slices.Concat(m.history.jobs, m.Active()), Workers: m.Workers(), Epoch: m.epoch, Audit: m.audit, Tokens: m.tokens, Quotas: m.quotas, Version: m.version}
+	return Snapshot{
+		Jobs: slices.Concat(m.history.jobs, m.Active()), Workers: m.Workers(), Epoch: m.epoch,
+		Audit: m.audit, Tokens: m.tokens, Quotas: m.quotas,
+	}
 }
 
 // Saved is a job taken apart for storing. It leaves out what the job's methods derive, and exports the rest.
@@ -81,7 +83,7 @@ func Load(s Saved) (*Job, error) {
 		}
 		j.Stages = append(j.Stages, stage)
 	}
-	if err := j.loadPlan(); err != nil {
+	if err := j.Plan().Check(j.Graph); err != nil {
 		return nil, err
 	}
 	j.exchanges = exchangesOf(j.Stages, j.Loops)
@@ -94,14 +96,6 @@ func Load(s Saved) (*Job, error) {
 	}
 	j.NextAction = j.nextAction()
 	return &j, nil
-}
-
-// loadPlan checks the plan of a job whose stages are loaded, or derives it.
-func (j *Job) loadPlan() error {
-	if j.Legacy && !j.Unlisted {
-		return j.loadLegacyPlan()
-	}
-	return j.Plan().Check(j.Graph)
 }
 
 func (j *Job) load(s SavedStage) (*Stage, error) {
@@ -151,6 +145,6 @@ func Restore(s Snapshot) (*Machine, error) {
 	for _, w := range s.Workers {
 		m.workers[w.ID] = w
 	}
-	m.epoch, m.audit, m.tokens, m.quotas, m.version = s.Epoch, s.Audit, s.Tokens, s.Quotas, s.Version
+	m.epoch, m.audit, m.tokens, m.quotas = s.Epoch, s.Audit, s.Tokens, s.Quotas
 	return m, nil
 }

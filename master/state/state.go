@@ -3,8 +3,8 @@
 // order: an event loop in one process, or a Raft log on a cluster. The package is pure. Times and identities arrive in
 // the commands; there is no clock, I/O, goroutine or randomness. So every replica reaches the same state.
 //
-// The package does not plan. The owner does, with package planlog, and the commands carry the results. So the state does not depend on the
-// build that applies them. Only legacy jobs are planned here, by rules that never change: see docs/format/plan.md.
+// The package does not plan. The owner does, with package planlog, and the commands carry the results. So the state
+// does not depend on the planner of the build that applies them: see docs/format/plan.md.
 //
 // The owner applies a command, looks at the job that comes back, and performs the job's next action: it plans the next
 // stages, decides the commit, or publishes the outputs. The result is again a command. Running attempts are not part of
@@ -31,9 +31,9 @@ import (
 // ErrNoJob means that the command names a job that does not exist.
 var ErrNoJob = errors.New("no such job")
 
-// Command asks for a change: of a job (Submit, Listed, Plan, Commit, Fail, LegacyReplan, Publish, Published, Abort, Cancel, Expire, Cleaned, Note,
-// Move, Reencrypt), of a worker (Register, Lose), of a token (AddToken, RevokeToken), of a user (SetQuota), of the audit log (Audit),
-// or of the cluster's version (Raise).
+// Command asks for a change: of a job (Submit, Listed, Plan, Commit, Fail, Publish, Published, Used, Abort, Cancel,
+// Expire, Cleaned, Note, Move, Reencrypt), of a worker (Register, Lose), of a token (AddToken, RevokeToken), of a user
+// (SetQuota), of the audit log (Audit), or of an empty cluster (Recover).
 type Command interface {
 	// apply changes the machine. If it returns an error, the machine is unchanged, unless the command was a malformed
 	// Commit.
@@ -56,7 +56,6 @@ type Machine struct {
 	audit   []AuditEntry
 	tokens  []Token
 	quotas  map[string]QuotaSettings // by user; replaced, never changed
-	version uint32
 
 	observe func(c Command, changes []Change, err error) // nil: nobody
 	changes []Change                                     // by the current command, for observe
@@ -157,14 +156,3 @@ func (m *Machine) Plugins() map[string]bool {
 	}
 	return needed
 }
-
-// Raise raises the cluster's version, which all masters have been seen to support. It never lowers it.
-type Raise struct{ Version uint32 }
-
-func (c Raise) apply(m *Machine) (Outcome, error) { //nolint:unparam // the interface asks for it
-	m.version = max(m.version, c.Version)
-	return Outcome{}, nil
-}
-
-// Version returns the cluster's version; zero if it was never raised.
-func (m *Machine) Version() uint32 { return m.version }

@@ -14,7 +14,7 @@ import (
 type Code struct {
 	Plugin  string // SHA-256 of the job's plugin, in hexadecimal digits
 	Program string // SHA-256 of the program that opens the plugin; empty if that is the worker's own
-	// Protocol is the api.Protocol of the job's program. Before version 1.11, it was the lowest that the job needed.
+	// Protocol is the api.Protocol of the job's program.
 	Protocol uint32
 }
 
@@ -25,19 +25,15 @@ func validSum(s string) bool {
 
 // Submit adds a job. The submitter chooses the ID, so that it can send the command again.
 type Submit struct {
-	ID       string
-	Graph    *plan.Graph          // valid; the job keeps it: it must not change any more
-	Splits   map[int][]plan.Split // by node, of every listed source that a stage reads; must not change either
-	Plan     *plan.Plan           // must not change either
-	Unlisted bool                 // there are no Splits and no Plan yet: Listed adds them
-	Legacy   bool                 // see Job.Legacy; there is no Plan
-	Settings Settings
-	Code     Code
-	Args     []string // the job's own, with passwords masked: see Environment; must not change either
-	User     string   // the user who submits
-	// Lookups says that a join of a legacy job may become a lookup even if its result goes to a sink. Masters before version 1.2 plan no such
-	// stages.
-	Lookups     bool
+	ID          string
+	Graph       *plan.Graph          // valid; the job keeps it: it must not change any more
+	Splits      map[int][]plan.Split // by node, of every listed source that a stage reads; must not change either
+	Plan        *plan.Plan           // must not change either
+	Unlisted    bool                 // there are no Splits and no Plan yet: Listed adds them
+	Settings    Settings
+	Code        Code
+	Args        []string    // the job's own, with passwords masked: see Environment; must not change either
+	User        string      // the user who submits
 	Environment Environment // must not change either
 	At          time.Time
 }
@@ -62,7 +58,7 @@ func (c Submit) apply(m *Machine) (Outcome, error) {
 	m.active = append(m.active, j.ID)
 	m.changed(nil, j)
 	if c.User != "" {
-		m.noteAbout(j, AuditEntry{User: c.User, Action: "submit", Subject: c.ID, At: c.At})
+		m.noteAboutJob(AuditEntry{User: c.User, Action: "submit", Subject: c.ID, At: c.At})
 	}
 	return Outcome{Job: j}, nil
 }
@@ -103,12 +99,12 @@ func (c Submit) job() (*Job, error) {
 	}
 	j := &Job{
 		ID: c.ID, Graph: c.Graph, Settings: settings, Code: c.Code, Args: c.Args, User: c.User, Submitted: c.At,
-		Environment: c.Environment, Legacy: c.Legacy, Unlisted: true, NextAction: ActionList,
+		Environment: c.Environment, Unlisted: true, NextAction: ActionList,
 	}
 	if c.Unlisted {
 		return j, nil
 	}
-	return j, j.adopt(c.Splits, c.Plan, c.Lookups)
+	return j, j.adopt(c.Splits, c.Plan)
 }
 
 // Draft returns the job as it is before its sources are listed. No machine has it.

@@ -67,19 +67,6 @@ func (t tree) at(i int) *Task {
 	return n.tasks[i&(width-1)]
 }
 
-// lacks reports whether at would panic. For some indices beyond len it does not, because it ignores their high bits.
-func (t tree) lacks(i int) bool {
-	n := t.root
-	for level := t.height; level > 0; level-- {
-		slot := i >> (level * widthBits) & (width - 1)
-		if slot >= len(n.children) {
-			return true
-		}
-		n = n.children[slot]
-	}
-	return i&(width-1) >= len(n.tasks)
-}
-
 // set returns the tree with task i replaced.
 func (t tree) set(i int, task *Task) tree {
 	delta := 0

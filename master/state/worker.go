@@ -59,7 +59,7 @@ type Lose struct {
 type Ordered struct {
 	Attempt     AttemptID
 	At          time.Time // when it was ordered, or when a new leader has heard of it
-	Worker      string    // empty in one process, and in a Lose from before version 1.7
+	Worker      string    // empty in one process
 	Rows, Bytes int64     // read so far
 	Calls       plan.CallCounts
 }

@@ -18,19 +18,19 @@ func TestProgress(t *testing.T) {
 	}}
 	running := []Attempt{{Task: 0, Bytes: 100}, {Task: 1, Bytes: 2000, FileBytes: 200}, {Task: 1, Bytes: 10, FileBytes: 1}, {Task: 2, Bytes: 50}}
 	for n, want := range map[int]float64{3: 0.35, 2000: 1.75 / 2000} {
-		splits, tasks := make([]plan.Split, n), make([]plan.Task, n)
+		splits, shares := make([]plan.Split, n), make([]plan.Share, n)
 		for i := range n {
 			size := int64(100)
 			if i == 1 {
 				size = 800
 			}
 			splits[i] = plan.Split{Files: []plan.FileRange{{Path: "in", Length: size, Size: size}}, Bytes: size}
-			tasks[i] = plan.Task{Index: i, Split: &splits[i]}
+			shares[i] = plan.Share{Lo: int64(i), Hi: int64(i + 1)}
 		}
 		m := state.New()
 		for _, c := range []state.Command{
 			planlog.New().Submit(state.Submit{ID: "a", Graph: graph, Splits: map[int][]plan.Split{0: splits}}),
-			state.Plan{Job: "a", Tasks: tasks},
+			state.Plan{Job: "a", Divisions: []plan.Division{{Shares: shares}}},
 			state.Commit{Attempt: state.AttemptID{Job: "a"}, Result: plan.Result{Parts: []plan.Part{{Sink: 1, Name: "p"}}}},
 		} {
 			if _, err := m.Apply(c); err != nil {

@@ -31,7 +31,7 @@ func TestJob(t *testing.T) {
 		return o.Job
 	}
 	apply(planlog.New().Submit(state.Submit{ID: "a", Graph: graph, Splits: map[int][]plan.Split{0: {split}}, At: submitted}))
-	j := apply(state.Plan{Job: "a", Tasks: []plan.Task{{Split: &split}}, At: at(1)})
+	j := apply(state.Plan{Job: "a", Divisions: []plan.Division{{Shares: []plan.Share{{Hi: 1}}}}, At: at(1)})
 
 	running := Job(j, []Attempt{{Stage: 0, Rows: 3, Bytes: 40}}, at(5))
 	s := running.Stages[0]
@@ -63,7 +63,7 @@ func TestCancelledJob(t *testing.T) {
 	var j *state.Job
 	for _, c := range []state.Command{
 		planlog.New().Submit(state.Submit{ID: "a", Graph: graph, At: time.Unix(10, 0)}),
-		state.Plan{Job: "a", Tasks: []plan.Task{{Split: &plan.Split{Count: 1}}}, At: time.Unix(11, 0)},
+		state.Plan{Job: "a", Divisions: []plan.Division{{Shares: []plan.Share{{Hi: 1}}}}, At: time.Unix(11, 0)},
 		state.Cancel{Job: "a", Reason: "not wanted", At: time.Unix(13, 0)},
 	} {
 		o, err := m.Apply(c)
@@ -120,7 +120,9 @@ func TestNameLeavesOutBookkeeping(t *testing.T) {
 	g, s := &plan.Graph{}, &plan.Stage{}
 	for i, op := range []string{"Call.results", "Call.check", "Count", "CallBatch", "CallBatch.count", "Call.tally"} {
 		g.Nodes, s.Nodes = append(g.Nodes, plan.Node{ID: i, Op: op}), append(s.Nodes, i)
-		plan.RestoreRole(&g.Nodes[i])
+	}
+	for _, i := range []int{1, 4, 5} {
+		g.Nodes[i].Role = plan.RoleBookkeeping
 	}
 	if got := name(g, s); got != "Call.results → Count → CallBatch" {
 		t.Errorf("the name is %q", got)

@@ -98,7 +98,7 @@ func TestCheck(t *testing.T) {
 		{"local/new.go", "fletch/api", "not built on layer api"},
 		{"connector/postgres/new.go", "fletch/engine/exec", "not built on layer exec"},
 		{"master/lead/new.go", "fletch/master/replica", "decisions are pure"},
-		{"master/state/new.go", "fletch/internal/plan/planner/frozen", "the leader plans"},
+		{"master/state/new.go", "fletch/internal/plan/planner", "the leader plans"},
 		{"format/csvio/new.go", "fletch/format/delta", optional},
 	} {
 		err := check(c.file, c.imported)

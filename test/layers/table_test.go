@@ -43,8 +43,8 @@ var bans = []ban{
 	{"it has no dependencies", "fault$ internal/coord/outcome internal/coord/ratelimit internal/data/layout " + oracle, "fletch"},
 	{"the leader plans in planlog", "* " + planners, "fletch/internal/plan/planner"},
 	{"masters use internal/plan", "master internal/control api", "fletch/engine/plan$"},
-	{"old logs need frozen rules", "master/state master/replica", "fletch/internal/control fletch/internal/plan/planner$"},
-	{"old logs need frozen rules", "* -internal/control/planlog -internal/commit/steps -bench", "fletch/internal/plan/planner/current"},
+	{"the state never plans", "master/state master/replica", "fletch/internal/control"},
+	{"the leader plans in planlog", "* -internal/control/planlog -internal/commit/steps -bench", "fletch/internal/plan/planner/current"},
 
 	// Separation of duties.
 	{"masters never see a record", "master internal/control", "github.com/apache/arrow"},
@@ -92,8 +92,7 @@ const (
 		-fletch/internal/coord/outcome -fletch/internal/coord/ratelimit -fletch/internal/diag/outage -fletch/internal/diag/joinrows
 		-fletch/internal/diag/vote`
 
-	planners = `-internal/plan -engine/plan -internal/control/planlog -internal/commit/steps -local -worker/attempt -bench
-		-master/state/compat_1_8.go`
+	planners = `-internal/plan -engine/plan -internal/control/planlog -internal/commit/steps -local -worker/attempt -bench`
 
 	tableUsers = jobs + ` -format/iceberg -format/delta -format/internal/table -format/internal/tablesink
 		-cmd/fletch/internal/inspect -test/tables -test/runsim`

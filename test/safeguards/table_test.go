@@ -34,17 +34,8 @@ var table = []file{
 		{"a piece that disagrees with its fork", `computed.Conflict(r.latest); «differs» {`, "false", "local.TestResumeAgreesWithForks"},
 		{"a seal that disagrees with its fork", `if «!differs» {`, "true", "local.TestResumeAgreesWithForks"},
 	}},
-	{"master/state/plan.go", []safeguard{
-		{"tasks of a lost plan", `if «s.Connector != ""» && !slices.EqualFunc(`, "false", "TestReplanFences"},
-	}},
-	{"master/state/quarantine.go", []safeguard{
-		{"passes with different tasks", `«slices.ContainsFunc(tasks, j.Stages[e].tasks.lacks)»`, "false", "TestPassesOfAnEarlierLeader"},
-	}},
 	{"master/state/listing.go", []safeguard{
-		{"a plan that does not fit its graph", `«err = p.Check(j.Graph)»`, skipped, "TestSubmitRefusesWhatIsTooLarge"},
-	}},
-	{"master/state/compat_1_8.go", []safeguard{
-		{"a plan for an earlier loss", `case «c.Number != j.Replans»:`, "false", "TestReplanFences"},
+		{"a plan that does not fit its graph", `err := «p.Check(j.Graph)»`, "error(nil)", "TestSubmitRefusesWhatIsTooLarge"},
 	}},
 	{"master/state/replan.go", []safeguard{
 		{"readers keep what was made of a lost plan", `«l.restartReaders(s.ID)»`, skipped, "TestReplanRestartsReaders"},

@@ -214,7 +214,7 @@ func (t *attempt) store(w *written) (*plan.Result, error) {
 	for _, x := range t.job.stages[t.id.Stage].Outputs {
 		if b := w.blocks[x]; b != nil {
 			r.Shuffles = append(r.Shuffles, plan.ShuffleOutput{Exchange: x, Bytes: t.job.sizes(b)})
-			if b.folded.Records > 0 && !t.job.legacy {
+			if b.folded.Records > 0 {
 				r.Folded = append(r.Folded, b.folded)
 			}
 		}

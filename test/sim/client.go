@@ -59,7 +59,7 @@ type reply struct{ err error }
 func (c *client) submit(j *job) {
 	w := c.world
 	j.submitAt = w.now
-	submit := state.Submit{ID: j.id, User: j.team.name, Graph: j.graph, Settings: j.settings, Code: state.Code{Plugin: strings.Repeat("0", 64), Protocol: api.Protocol}, Unlisted: true, Legacy: j.legacy}
+	submit := state.Submit{ID: j.id, User: j.team.name, Graph: j.graph, Settings: j.settings, Code: state.Code{Plugin: strings.Repeat("0", 64), Protocol: api.Protocol}, Unlisted: true}
 	c.ask(func(r *leaderTerm, answer func(error)) {
 		r.leader.Submit(r.clock(), submit, func(_ []string, err error) { answer(err) })
 	}, func(err error) {

@@ -118,15 +118,11 @@ func (x *attemptChecker) checkConcurrency(latest *attempt) {
 // replacesSplits reports whether a command gives a connector's source a new plan.
 func replacesSplits(command state.Command) bool {
 	fail, _ := command.(state.Fail)
-	_, isLegacy := command.(state.LegacyReplan)
-	return isLegacy || fail.Replan.Splits != nil
+	return fail.Replan.Splits != nil
 }
 
 // sourceOf returns that source.
 func sourceOf(command state.Command, j *state.Job) int {
-	if c, isLegacy := command.(state.LegacyReplan); isLegacy {
-		return c.Source
-	}
 	fail, _ := command.(state.Fail)
 	return j.Stages[fail.Attempt.Stage].Root
 }

@@ -33,7 +33,6 @@ type job struct {
 	answer    *answer
 	cancelled bool // a client has asked for it
 	ended     bool
-	legacy    bool         // it is submitted as to a cluster that has a master of version 1.8
 	planned   int          // how often its sources were
 	stages    []plan.Stage // as masters describe them to workers
 	checks    *plannedchecks.Job
@@ -53,7 +52,7 @@ func newJob(w *world, id string) *job {
 	if d.graph.HasCheckpoints() || d.graph.HasLoops() && w.chance(4, 5) {
 		d.graph.Checkpoints = &plan.Checkpoints{Dir: id, SaveEvery: 1 + w.rand.IntN(4)}
 	}
-	if j.legacy = w.chance(1, 4); !j.legacy && w.chance(3, 4) {
+	if w.chance(3, 4) {
 		d.graph.PlanVersion, d.graph.Run = plan.Version, &plan.RunSpec{Lease: plan.DefaultLease}
 	}
 	j.settings.MaxLost, j.settings.Priority = mostLost, int(j.salt%5)-2
@@ -70,7 +69,7 @@ func newJob(w *world, id string) *job {
 		j.cancelAt = w.skewed(time.Second, time.Minute)
 	}
 	j.settings.Partitions = 1 + w.rand.IntN(w.scale.partitions)
-	if j.hotKey = w.chance(1, 2); w.chance(1, 2) && d.graph.PlanVersion > 0 && !j.legacy {
+	if j.hotKey = w.chance(1, 2); w.chance(1, 2) && d.graph.PlanVersion > 0 {
 		j.settings.Partitions = 0 // they are coalesced
 	}
 	j.answer = solve(j)

@@ -66,7 +66,7 @@ func (j *journals) check(id string, text []byte) {
 	}
 }
 
-// checkIncidents checks that the incident of each note is what a master of version 1.9 reads from its text.
+// checkIncidents checks that the incident of each note is what its text says, from which old journals get theirs.
 func (j *journals) checkIncidents(text []byte) {
 	for line := range bytes.Lines(text) {
 		var note journal.Note

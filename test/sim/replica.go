@@ -88,7 +88,7 @@ func describe(c state.Command) (what, about string) {
 	case state.Submit:
 		about = c.ID
 	case state.Plan:
-		about = fmt.Sprintf("%s: divides %d stages, has %d tasks, skips %v", c.Job, len(c.Divisions), len(c.Tasks), c.Skip)
+		about = fmt.Sprintf("%s: divides %d stages, skips %v", c.Job, len(c.Divisions), c.Skip)
 	case state.Commit:
 		about = fmt.Sprintf("%s on %s, epoch %d", c.Attempt, c.Worker, c.Epoch)
 	case state.Fail:

@@ -176,7 +176,6 @@ func (w *world) addMasters(n int) {
 		w.masters = append(w.masters, newMaster(w, fmt.Sprintf("m%d", i+1)))
 	}
 	w.raft = newRaft(w)
-	w.raft.apply([]state.Command{state.Raise{Version: 2}})
 }
 
 func (w *world) addWorker() *worker {

@@ -40,7 +40,6 @@ func (w *world) drawTeams() {
 // addTeams adds some users to the state.
 func (w *world) addTeams(maxSlots func() int32) (teams []team) {
 	w.teams = true
-	w.raft.apply([]state.Command{state.Raise{Version: 3}})
 	for _, name := range []string{"ann", "bob", "eve"} {
 		t := team{name, 1 + w.rand.Int32N(3), maxSlots()}
 		w.raft.apply([]state.Command{state.SetQuota{User: name, Settings: state.QuotaSettings{Weight: &t.weight, MaxSlots: &t.maxSlots}, At: beginning}})

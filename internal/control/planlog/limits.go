@@ -12,9 +12,9 @@ import (
 // each is looked up and sent by itself.
 const maxBlocks = 1 << 30
 
-// clusterPlan returns the plan to log, or an error if the job is beyond the limits of a cluster: see docs/reference/cluster.md. A legacy job has
-// no plan to log. It has these limits too, and fails later if its tasks don't fit into a command.
-func (p *Planner) clusterPlan(g *plan.Graph, splits map[int][]plan.Split, settings state.Settings, legacy bool) (*plan.Plan, error) {
+// clusterPlan returns the plan to log, or an error if the job is beyond the limits of a cluster: see
+// docs/reference/cluster.md.
+func (p *Planner) clusterPlan(g *plan.Graph, splits map[int][]plan.Split, settings state.Settings) (*plan.Plan, error) {
 	planned, err := p.Plan(g, splits, settings)
 	if err == nil {
 		err = checkBlocks(g, planned, splits)
@@ -22,7 +22,7 @@ func (p *Planner) clusterPlan(g *plan.Graph, splits map[int][]plan.Split, settin
 	if err == nil { // the first stages may have too many tasks
 		_, _, err = current.For(g, p.Rules).Next(g, planned.Stages, plan.Facts{Splits: splits})
 	}
-	if err != nil || legacy {
+	if err != nil {
 		return nil, err
 	}
 	return planned, nil

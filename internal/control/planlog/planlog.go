@@ -44,7 +44,7 @@ func (p *Planner) Plan(g *plan.Graph, splits map[int][]plan.Split, settings stat
 // Submit returns a listed submission to a cluster with its plan, or an Abort that says why the job can't run.
 func (p *Planner) Submit(c state.Submit) state.Command {
 	var err error
-	if c.Plan, err = p.clusterPlan(c.Graph, c.Splits, c.Settings, c.Legacy); err != nil {
+	if c.Plan, err = p.clusterPlan(c.Graph, c.Splits, c.Settings); err != nil {
 		return abort(c.ID, err, c.At)
 	}
 	return c
@@ -52,7 +52,7 @@ func (p *Planner) Submit(c state.Submit) state.Command {
 
 // Listed returns the command for what the list step of an unlisted job has found: Listed, or Abort.
 func (p *Planner) Listed(j *state.Job, listing plan.Listing, at time.Time) state.Command {
-	planned, err := p.clusterPlan(listing.Graph(j.Graph), listing.Splits, j.Settings, j.Legacy)
+	planned, err := p.clusterPlan(listing.Graph(j.Graph), listing.Splits, j.Settings)
 	if err != nil {
 		return abort(j.ID, err, at)
 	}
@@ -64,10 +64,6 @@ func (p *Planner) Next(j *state.Job, at time.Time) state.Command {
 	c, stages, facts := state.Plan{Job: j.ID, FirstAttempts: j.FirstAttempts(), At: at}, j.Plan().Stages, j.Facts()
 	var err error
 	c.Divisions, c.Skip, err = current.For(j.Graph, p.Rules).Next(j.Graph, stages, facts)
-	if err == nil && j.Legacy {
-		c.Tasks, err = planner.Tasks(stages, facts.Splits, c.Divisions)
-		c.Divisions = nil
-	}
 	if err != nil {
 		return abort(j.ID, err, at)
 	}
@@ -79,13 +75,10 @@ func (p *Planner) Next(j *state.Job, at time.Time) state.Command {
 func (p *Planner) Replan(j *state.Job, c state.Fail, splits []plan.Split) state.Command {
 	s := j.Stages[c.Attempt.Stage]
 	c.Class = fault.FetchFailed
-	switch {
-	case j.Legacy && !c.Damaged:
-		return state.LegacyReplan{Job: j.ID, Source: s.Root, Number: j.Replans, Splits: splits, Reason: c.Message, At: c.At}
-	case !c.Damaged:
-		c.Replan.Splits = planner.Regroup(splits, s.Len())
-	case !j.Legacy:
+	if c.Damaged {
 		c.Replan.Plan = planner.WithReuse(j.Graph, j.Plan(), j.DamagedAfter(s.ID))
+	} else {
+		c.Replan.Splits = planner.Regroup(splits, s.Len())
 	}
 	return c
 }

@@ -145,17 +145,15 @@ func TestLimitsOfACluster(t *testing.T) {
 		{"read a | shuffle hash | write out", 20_000, 60_000, "use at most 53687 partitions"},
 		{"read a | write out1\nread b | write out2", 500_001, 0, "more than 1000000 tasks"},
 	} {
-		for _, legacy := range []bool{false, true} {
-			c := submission(t, test.job, files(test.splits, 5e9))
-			c.Legacy, c.Settings.Partitions = legacy, test.partitions
-			draft, err := c.Draft()
-			if err != nil {
-				t.Fatal(err)
-			}
-			for _, command := range []state.Command{New().Submit(c), New().Listed(draft, plan.Listing{Splits: c.Splits}, time.Time{})} {
-				if abort, refused := command.(state.Abort); refused != (test.want != "") || !strings.Contains(abort.Message, test.want) {
-					t.Errorf("%+v, legacy %t: %T %q", test, legacy, command, abort.Message)
-				}
+		c := submission(t, test.job, files(test.splits, 5e9))
+		c.Settings.Partitions = test.partitions
+		draft, err := c.Draft()
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, command := range []state.Command{New().Submit(c), New().Listed(draft, plan.Listing{Splits: c.Splits}, time.Time{})} {
+			if abort, refused := command.(state.Abort); refused != (test.want != "") || !strings.Contains(abort.Message, test.want) {
+				t.Errorf("%+v: %T %q", test, command, abort.Message)
 			}
 		}
 	}

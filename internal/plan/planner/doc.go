@@ -4,6 +4,5 @@
 // joins and sorts (Settle), and gives each stage a rule for its tasks and what it takes from earlier runs (Describe). Rules.Next applies the
 // task rules as stages become runnable.
 //
-// The numbers that decide are in Rules. Package current has today's, and package frozen those of version 1.8, with which masters still apply
-// old logs. The two share the algorithms, so a change here must leave the results for frozen's rules as they are: see docs/format/plan.md.
+// The numbers that decide are in Rules. docs/internals/planner.md says how to change them.
 package planner

@@ -175,10 +175,12 @@ func describe(n *plan.Node, words []string) (err error) {
 		n.Kind, n.Op, n.Order, n.Role = plan.Narrow, "Sample", plan.UsesOrder, plan.RoleSample
 	default:
 		n.Kind, n.Op = plan.Narrow, words[0]
-		plan.RestoreRole(n)
+		n.Role = roles[n.Op]
 	}
 	return err
 }
+
+var roles = map[string]plan.Role{"Enumerate": plan.RoleEnumerate, "ProcessBatch": plan.RoleBatches}
 
 // ParseSize reads 12, 12K, 12M or 12G.
 func ParseSize(w string) (int64, error) {

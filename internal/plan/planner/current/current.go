@@ -9,7 +9,6 @@ import (
 
 	"fletch/internal/plan"
 	"fletch/internal/plan/planner"
-	"fletch/internal/plan/planner/frozen"
 )
 
 // Rules returns the rules of this build.
@@ -89,7 +88,7 @@ func Rules() planner.Rules {
 // Programs before version 1.9 keep the rules of 1.8. They ignore Rules.ID when they name the pieces of a checkpoint, so they would mix
 // pieces that other rules have divided differently.
 func For(g *plan.Graph, build planner.Rules) *planner.Rules {
-	old := frozen.Rules()
+	old := rulesWithoutID()
 	if g.PlanVersion == 0 {
 		return old
 	}
@@ -105,4 +104,17 @@ func placement(r planner.Rules) planner.Rules {
 	r.SkewBytes, r.SkewTimes, r.MaxTasks, r.ConnectorPatience = 0, 0, 0, 0
 	r.Scale = planner.Scale{} // its effects are in plan.Stage.Grain
 	return r
+}
+
+func rulesWithoutID() *planner.Rules {
+	return &planner.Rules{
+		PartitionBytes: 32 << 20, RangeBytes: 16 << 20, WantedPartitions: 8, MinPartitionBytes: 4 << 20, MaxAutoPartitions: 1024, AnswerPartitions: 16,
+		GroupBytes: 4 << 20, MaxGroupBytes: 128 << 20, MaxParts: 128, ConnectorPatience: 3, SkewBytes: 32 << 20, SkewTimes: 4,
+		Sampling:        plan.Sampling{Runs: 8, RunBytes: 256 << 10, WholeBytes: 4 << 20},
+		AlwaysKeptBytes: 64 << 20, MaxKeptBytes: 1 << 30, KeptShare: 4,
+		Lookup:          plan.LookupLimits{Bytes: 16 << 20, Blocks: 4096},
+		Filter:          plan.LookupLimits{Bytes: 128 << 20, Blocks: 65_536},
+		MaxLookupStages: 16, MaxLookups: 200, MaxReduction: 64, TinyBytes: 4 << 10,
+		MaxStages: 10_000, MaxFused: 1_000_000, MaxExamined: 10_000_000, MaxTasks: 1_000_000,
+	}
 }

@@ -1,5 +1,4 @@
-// Version 1.9 writes neither Note.Incident nor Stage.CutsFiles, so they are derived from its texts and names. A newer
-// master's journal lacks incidents too while a master of 1.9 leads.
+// Versions up to 1.9 have written neither Note.Incident nor Stage.CutsFiles, so they are derived from texts and names.
 
 package journal
 

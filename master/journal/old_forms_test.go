@@ -15,6 +15,7 @@ import (
 
 	"fletch/api"
 	"fletch/internal/control/planlog"
+	"fletch/internal/plan"
 	"fletch/master/state"
 )
 
@@ -42,10 +43,15 @@ func TestFieldsNeedNoText(t *testing.T) {
 		}
 	}
 	var message api.Graph
-	stored, err := os.ReadFile("../../api/testdata/graph-1.9.pb")
+	stored, err := os.ReadFile("../replica/internal/format3/testdata/graph-1.9.pb")
 	must(err, proto.Unmarshal(stored, &message))
 	graph, err := message.Plan()
 	must(err)
+	for i, n := range graph.Nodes {
+		if n.Order == plan.UsesOrder && strings.HasSuffix(n.Op, ".keep") { // that version has stored no roles
+			graph.Nodes[i].Role = plan.RoleKeep
+		}
+	}
 	m, w, at := state.New(), NewWriter("j"), time.Unix(1, 0)
 	var written []byte
 	m.Observe(func(c state.Command, changes []state.Change, err error) { written = w.Append(written, c, changes, err) })
@@ -53,7 +59,7 @@ func TestFieldsNeedNoText(t *testing.T) {
 	for _, c := range []state.Command{
 		planlog.New().Submit(state.Submit{ID: "j", At: at, Graph: graph}),
 		state.Note{Job: "j", At: at, Text: "reworded", Incident: incident},
-		state.Note{Job: "j", At: at, Text: "reworded"}, // a master of 1.9 takes it for a repetition, so all must
+		state.Note{Job: "j", At: at, Text: "reworded"}, // a repetition
 	} {
 		_, err := m.Apply(c)
 		must(err)
