@@ -2,6 +2,7 @@ package released
 
 import (
 	"go/types"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -23,7 +24,7 @@ func TestNames(t *testing.T) {
 	packages := publicByName()
 	others := append(lines(t, "testdata/other_names.txt"), deletedNames...)
 	for page, text := range readManual(t).with(".md") {
-		if page == "docs/reference/upgrade.md" {
+		if path.Base(page) == "upgrade.md" {
 			continue // it names what was removed before
 		}
 		for _, match := range goName.FindAllStringSubmatch(fencedBlock.ReplaceAllString(text, ""), -1) {
@@ -51,8 +52,8 @@ func publicNames(t *testing.T, c *compiler) map[string]bool {
 			declared[strings.Join(parts[i:], ".")] = true
 		}
 	}
-	for _, path := range public {
-		p, err := c.Import(path)
+	for _, imported := range public {
+		p, err := c.Import(imported)
 		must(t, err)
 		for _, name := range p.Scope().Names() {
 			declare(p.Name(), name)
