@@ -59,6 +59,10 @@ type Cluster struct {
 // Up starts a cluster in a directory. Down ends it.
 func (p *Program) Up(dir string, size Size) (*Cluster, error) {
 	c := &Cluster{Dir: dir, program: p, size: size, environment: size.Environment}
+	if size.Masters == 1 {
+		// Nobody can replace a single master, so a patient election would only delay each start.
+		c.environment = append([]string{"FLETCH_ELECTION_TIMEOUT=250ms"}, c.environment...)
+	}
 	if size.Failpoints {
 		// A confined executor is the first process of its namespace, which can neither kill nor stop itself.
 		c.environment = append([]string{failpoint.Variable + "=" + c.failpoints(), "FLETCH_UNCONFINED=true"}, c.environment...)
