@@ -10,7 +10,6 @@ import (
 
 func TestNoStack(t *testing.T) {
 	for want, address := range map[string]string{
-		"before 1.8":      logServer(t, http.NotFound),
 		"its reason":      logServer(t, func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "its reason", http.StatusConflict) }),
 		"does not answer": loopback.Address(),
 	} {

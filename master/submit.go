@@ -196,9 +196,10 @@ func graphOf(m *api.Graph) (*plan.Graph, error) {
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
-	if graph.Earlier = nil; graph.Run != nil { // only a list step says these
-		graph.Run.Progress = nil
+	if graph.Run == nil { // every step needs the settings of a run
+		graph.Run = &plan.RunSpec{Lease: plan.DefaultLease}
 	}
+	graph.Earlier, graph.Run.Progress = nil, nil // only a list step says these
 	return graph, planlog.New().Check(graph)
 }
 

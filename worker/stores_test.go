@@ -30,5 +30,5 @@ func TestTrafficIsCountedOnce(t *testing.T) {
 	if n := strings.Count(metrics, "fletch_store_requests_total{"); n != maxSchemes {
 		t.Errorf("the metrics have %d schemes", n)
 	}
-	s.beat("the usage", func(h *api.Heartbeat) bool { return h.GetUsage().GetReceivedBytes() == 510 })
+	s.beat("the usage", func(h *api.Heartbeat) bool { return h.GetUsage().GetReceivedBytes() == 505 })
 }

@@ -41,11 +41,6 @@ func (l *Coordinator) listed(j *job) func(time.Time, stepEnd) {
 			propose(now, abort(now, snapshot, err))
 			return
 		}
-		if listing.Progress == nil { // a job before version 1.9 has no other place for them
-			for _, warning := range o.result.GetWarnings() {
-				l.note(snapshot.ID, now, warning)
-			}
-		}
 		slots := l.plannedSlots()
 		l.host.Plan(func(p *planlog.Planner, now time.Time) state.Command {
 			return p.ForSlots(slots).Listed(snapshot, listing, now)

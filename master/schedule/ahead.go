@@ -80,11 +80,10 @@ func (s *Scheduler) recall(now time.Time, d *Decision) {
 	}
 }
 
-// takeShort returns the next task if it is short, reads from a store, has no needs and has never failed. Otherwise it returns nil. Its stage must
-// have a grain, which those of programs before version 1.9 lack: their attempts keep their seats while they wait.
+// takeShort returns the next task if it is short, reads from a store, has no needs and has never failed. Otherwise it returns nil.
 func (q *queue) takeShort(now time.Time) *state.Task {
 	t := q.take(now)
-	if t == nil || plan.IsRemote(t.Split) && q.job.Stages[t.Stage].Grain != "" && len(t.Failures)+len(t.CutOff) == 0 && q.needs(t.Stage).IsZero() && q.isShort(t) {
+	if t == nil || plan.IsRemote(t.Split) && len(t.Failures)+len(t.CutOff) == 0 && q.needs(t.Stage).IsZero() && q.isShort(t) {
 		return t
 	}
 	q.offer(t.Stage, t.Index)

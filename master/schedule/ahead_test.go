@@ -27,10 +27,9 @@ func TestShortRemoteTasksStartAhead(t *testing.T) {
 		planVersion uint32
 		want        string
 	}{
-		"store":         {"s3://b/x", 1 << 20, 1, inSlots + " a4:w1 a5:w2 a6:w1 a7:w2 a8:w1 a9:w1"},
-		"disk":          {"/x", 1 << 20, 1, inSlots},
-		"large":         {"s3://b/x", shortBytes + 1, 1, inSlots},
-		"older program": {"s3://b/x", 1 << 20, 0, inSlots},
+		"store": {"s3://b/x", 1 << 20, 1, inSlots + " a4:w1 a5:w2 a6:w1 a7:w2 a8:w1 a9:w1"},
+		"disk":  {"/x", 1 << 20, 1, inSlots},
+		"large": {"s3://b/x", shortBytes + 1, 1, inSlots},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := state.New()

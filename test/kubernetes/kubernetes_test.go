@@ -33,7 +33,7 @@ func TestRelease(t *testing.T) {
 		{"autoscale", r.autoscale},
 		{"reinstall", r.reinstall},
 		{"restore", r.restore},
-		{"released", r.upgradeReleased},
+		{"pool", r.addPool},
 		{"rotate", rotate},
 	} {
 		if !t.Run(step.name, step.run) {
@@ -141,7 +141,7 @@ func checkValues(t *testing.T) {
 // it gives the workers a seccomp profile that permits namespaces.
 func (r *release) reinstall(t *testing.T) {
 	run(t, "helm uninstall fletch --cascade foreground --wait")
-	install(t, chart)
+	install(t)
 	harness.Must(t, os.WriteFile("/var/lib/kubelet/seccomp/fletch.json", []byte(`{"defaultAction": "SCMP_ACT_ALLOW"}`), 0o600))
 	upgrade(t, "worker.podSecurityContext.seccompProfile.type=Localhost,worker.podSecurityContext.seccompProfile.localhostProfile=fletch.json")
 	r.sandbox = "namespaces"
@@ -168,13 +168,11 @@ func (r *release) restore(t *testing.T) {
 	r.submit(t).finish(t)
 }
 
-// upgradeReleased installs the chart and the program of 1.8, and upgrades both. Helm then ignores the defaults of newer values.
-func (r *release) upgradeReleased(t *testing.T) {
+// addPool installs the chart anew, and adds a pool of workers and a network policy to it.
+func (r *release) addPool(t *testing.T) {
 	run(t, "helm uninstall fletch --cascade foreground --wait")
 	run(t, "kubectl delete secret,pvc --selector app.kubernetes.io/instance=fletch")
-	dir := os.Getenv("RELEASED") // from run.sh
-	run(t, "ctr --namespace k8s.io images import %s/dist/fletch-image.tar", dir)
-	install(t, dir+"/packaging/helm")
+	install(t)
 	logIn(t)
 	upgrade(t, "commonLabels.team=data,worker.disk.limit=2Gi,pools.gpu.replicas=1,networkPolicy.enabled=true")
 	awaitWorkers(t, 2+1)

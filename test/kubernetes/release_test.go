@@ -86,7 +86,7 @@ func newRelease(t *testing.T) *release {
 	run(t, "kubectl create -f testdata/service.yaml -f testdata/scaledobjects.yaml")
 	run(t, "kubectl create secret generic store --from-literal %s", strings.Join(r.store.Environment, " --from-literal "))
 	t.Cleanup(func() { explainFailure(t) })
-	install(t, chart)
+	install(t)
 	logIn(t)
 	t.Setenv("FLETCH_TIMEOUT", harness.Timeout.String())
 	return r
@@ -100,7 +100,7 @@ func logIn(t *testing.T) {
 	t.Setenv("FLETCH_SECRET", filepath.Join(dir, "token"))
 }
 
-func install(t *testing.T, chart string) {
+func install(t *testing.T) {
 	t.Helper()
 	run(t, "helm install fletch %s --values testdata/values.yaml --wait", chart)
 	t.Setenv("FLETCH_MASTER", run(t, "kubectl get svc/fletch -o jsonpath={.spec.clusterIP}:7400"))

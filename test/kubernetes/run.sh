@@ -11,14 +11,6 @@ if [[ ! -f $tools/complete ]]; then
 		kubernetes-{server,node,client}=1.34 kubernetes-helm=4.2 etcd=3.4 coredns=1.8 prometheus=2.34
 	touch "$tools/complete"
 fi
-# The sources and the image of 1.8, for the upgrade.
-commit=39442aeb
-export RELEASED=$tools/released-$commit
-if [[ ! -f $RELEASED/dist/fletch-image.tar ]]; then
-	mkdir -p "$RELEASED"
-	git -C ../.. archive $commit | tar -x -C "$RELEASED"
-	SOURCE_DATE_EPOCH=$(git log -1 --format=%ct $commit) make -C "$RELEASED" image
-fi
 go mod download
 go tool -modfile=../../tools/versitygw/go.mod -n versitygw > /dev/null
 
