@@ -173,8 +173,6 @@ func fill(t *rapid.T, v reflect.Value, name string) {
 // mend makes fields consistent where the receiver checks that.
 func mend(v any) {
 	switch v := v.(type) {
-	case *plan.Graph: // earlier versions have no roles
-		v.PlanVersion = max(v.PlanVersion, 2)
 	case *plan.Location: // only the steps set these, for package publish
 		v.Update, v.Lease, v.Inputs = nil, 0, ""
 		v.OtherOutputs = nil

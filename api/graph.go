@@ -12,10 +12,11 @@ const ZoneRules = "tzif:"
 
 // GraphOf returns the message for a graph.
 func GraphOf(g *plan.Graph) *Graph {
-	m := &Graph{Job: g.Job, Nodes: EachAt(g.Nodes, nodeOf), SubmittedUnixNanos: g.Submitted, Zone: Text(g.Zone), RowBytes: g.RowBytes, OmitEmpty: g.OmitEmpty, Steps: g.Steps, PlanVersion: g.PlanVersion, Adopt: g.Adopt}
-	m.Checkpoints, m.Earlier, m.Args, m.SplitBytes = checkpointsOf(g.Checkpoints), earlierOf(g.Earlier), Text(g.Args), g.SplitBytes
-	m.Run = runOf(g.Run)
-	return m
+	return &Graph{
+		Job: g.Job, Nodes: EachAt(g.Nodes, nodeOf), SubmittedUnixNanos: g.Submitted, Zone: Text(g.Zone), Args: Text(g.Args),
+		FixedPartitions: g.FixedPartitions, Adopt: g.Adopt, SplitBytes: g.SplitBytes,
+		Checkpoints: checkpointsOf(g.Checkpoints), Earlier: earlierOf(g.Earlier), Run: runOf(g.Run),
+	}
 }
 
 // Plan returns the graph in a message. The caller still has to call plan.Graph.Validate.
@@ -24,10 +25,12 @@ func (m *Graph) Plan() (*plan.Graph, error) {
 	if !c.present(m != nil) || !c.count("operators", len(m.GetNodes()), maxNodes) {
 		return nil, c.err
 	}
-	g := &plan.Graph{Job: m.GetJob(), Submitted: m.GetSubmittedUnixNanos(), Zone: m.GetZone(), RowBytes: m.GetRowBytes(), OmitEmpty: m.GetOmitEmpty(), Steps: m.GetSteps(), PlanVersion: m.GetPlanVersion(), Adopt: m.GetAdopt()}
-	g.Checkpoints, g.Earlier, g.Run, g.Args = c.checkpoints(m.GetCheckpoints()), c.earlier(m.GetEarlier()), c.run(m.GetRun()), m.GetArgs()
-	g.SplitBytes, g.Nodes = c.size("the size of splits", m.GetSplitBytes()), Each(m.GetNodes(), c.node)
-	return checked(c, g)
+	return checked(c, &plan.Graph{
+		Job: m.GetJob(), Nodes: Each(m.GetNodes(), c.node), Submitted: m.GetSubmittedUnixNanos(), Zone: m.GetZone(),
+		Args: m.GetArgs(), FixedPartitions: m.GetFixedPartitions(), Adopt: m.GetAdopt(),
+		SplitBytes:  c.size("the size of splits", m.GetSplitBytes()),
+		Checkpoints: c.checkpoints(m.GetCheckpoints()), Earlier: c.earlier(m.GetEarlier()), Run: c.run(m.GetRun()),
+	})
 }
 
 func nodeOf(n *plan.Node) *Node {

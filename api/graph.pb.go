@@ -143,21 +143,17 @@ type Graph struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
 	Job                string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
 	Nodes              []*Node                `protobuf:"bytes,2,rep,name=nodes,proto3" json:"nodes,omitempty"`
-	SubmittedUnixNanos int64                  `protobuf:"varint,3,opt,name=submitted_unix_nanos,json=submittedUnixNanos,proto3" json:"submitted_unix_nanos,omitempty"` // by the client's clock; zero if masters of an older release have dropped it
-	Zone               string                 `protobuf:"bytes,4,opt,name=zone,proto3" json:"zone,omitempty"`                                                          // the client's time zone; empty for the same reason
-	RowBytes           bool                   `protobuf:"varint,5,opt,name=row_bytes,json=rowBytes,proto3" json:"row_bytes,omitempty"`                                 // see plan.Graph; false for programs before version 1.2
-	OmitEmpty          bool                   `protobuf:"varint,6,opt,name=omit_empty,json=omitEmpty,proto3" json:"omit_empty,omitempty"`                              // see plan.Graph; false for programs before version 1.3
-	Steps              bool                   `protobuf:"varint,7,opt,name=steps,proto3" json:"steps,omitempty"`                                                       // see plan.Graph; false for programs before version 1.8
-	// Since protocol 2:
-	Adopt         bool         `protobuf:"varint,8,opt,name=adopt,proto3" json:"adopt,omitempty"`
-	Checkpoints   *Checkpoints `protobuf:"bytes,9,opt,name=checkpoints,proto3" json:"checkpoints,omitempty"`
-	Earlier       *Earlier     `protobuf:"bytes,10,opt,name=earlier,proto3" json:"earlier,omitempty"`
-	Args          string       `protobuf:"bytes,11,opt,name=args,proto3" json:"args,omitempty"`
-	PlanVersion   uint32       `protobuf:"varint,12,opt,name=plan_version,json=planVersion,proto3" json:"plan_version,omitempty"` // zero for programs before version 1.9, and unless all masters know it
-	SplitBytes    int64        `protobuf:"varint,13,opt,name=split_bytes,json=splitBytes,proto3" json:"split_bytes,omitempty"`
-	Run           *RunSpec     `protobuf:"bytes,14,opt,name=run,proto3" json:"run,omitempty"` // unset unless the client, the program and all masters are of version 1.9 or later
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	SubmittedUnixNanos int64                  `protobuf:"varint,3,opt,name=submitted_unix_nanos,json=submittedUnixNanos,proto3" json:"submitted_unix_nanos,omitempty"` // by the client's clock
+	Zone               string                 `protobuf:"bytes,4,opt,name=zone,proto3" json:"zone,omitempty"`                                                          // the client's time zone
+	Adopt              bool                   `protobuf:"varint,8,opt,name=adopt,proto3" json:"adopt,omitempty"`
+	Checkpoints        *Checkpoints           `protobuf:"bytes,9,opt,name=checkpoints,proto3" json:"checkpoints,omitempty"`
+	Earlier            *Earlier               `protobuf:"bytes,10,opt,name=earlier,proto3" json:"earlier,omitempty"`
+	Args               string                 `protobuf:"bytes,11,opt,name=args,proto3" json:"args,omitempty"`
+	SplitBytes         int64                  `protobuf:"varint,13,opt,name=split_bytes,json=splitBytes,proto3" json:"split_bytes,omitempty"`
+	Run                *RunSpec               `protobuf:"bytes,14,opt,name=run,proto3" json:"run,omitempty"`
+	FixedPartitions    bool                   `protobuf:"varint,15,opt,name=fixed_partitions,json=fixedPartitions,proto3" json:"fixed_partitions,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Graph) Reset() {
@@ -218,27 +214,6 @@ func (x *Graph) GetZone() string {
 	return ""
 }
 
-func (x *Graph) GetRowBytes() bool {
-	if x != nil {
-		return x.RowBytes
-	}
-	return false
-}
-
-func (x *Graph) GetOmitEmpty() bool {
-	if x != nil {
-		return x.OmitEmpty
-	}
-	return false
-}
-
-func (x *Graph) GetSteps() bool {
-	if x != nil {
-		return x.Steps
-	}
-	return false
-}
-
 func (x *Graph) GetAdopt() bool {
 	if x != nil {
 		return x.Adopt
@@ -267,13 +242,6 @@ func (x *Graph) GetArgs() string {
 	return ""
 }
 
-func (x *Graph) GetPlanVersion() uint32 {
-	if x != nil {
-		return x.PlanVersion
-	}
-	return 0
-}
-
 func (x *Graph) GetSplitBytes() int64 {
 	if x != nil {
 		return x.SplitBytes
@@ -288,24 +256,30 @@ func (x *Graph) GetRun() *RunSpec {
 	return nil
 }
 
+func (x *Graph) GetFixedPartitions() bool {
+	if x != nil {
+		return x.FixedPartitions
+	}
+	return false
+}
+
 type RunSpec struct {
-	state      protoimpl.MessageState `protogen:"open.v1"`
-	Id         string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Dir        []byte                 `protobuf:"bytes,2,opt,name=dir,proto3" json:"dir,omitempty"`
-	LeaseNanos int64                  `protobuf:"varint,3,opt,name=lease_nanos,json=leaseNanos,proto3" json:"lease_nanos,omitempty"`
-	Resume     bool                   `protobuf:"varint,4,opt,name=resume,proto3" json:"resume,omitempty"`
-	Finishes   bool                   `protobuf:"varint,5,opt,name=finishes,proto3" json:"finishes,omitempty"`
-	Code       string                 `protobuf:"bytes,6,opt,name=code,proto3" json:"code,omitempty"`
-	MaxFiles   int64                  `protobuf:"varint,7,opt,name=max_files,json=maxFiles,proto3" json:"max_files,omitempty"`
-	MaxBytes   int64                  `protobuf:"varint,8,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
-	Progress   *RunProgress           `protobuf:"bytes,9,opt,name=progress,proto3" json:"progress,omitempty"`
-	Recompute  bool                   `protobuf:"varint,10,opt,name=recompute,proto3" json:"recompute,omitempty"`
-	// Since version 1.10:
-	Reread        bool   `protobuf:"varint,11,opt,name=reread,proto3" json:"reread,omitempty"`
-	TimesDir      []byte `protobuf:"bytes,12,opt,name=times_dir,json=timesDir,proto3" json:"times_dir,omitempty"`
-	Backdated     bool   `protobuf:"varint,13,opt,name=backdated,proto3" json:"backdated,omitempty"`
-	Redo          bool   `protobuf:"varint,14,opt,name=redo,proto3" json:"redo,omitempty"` // these two need protocol 4
-	Rebuild       bool   `protobuf:"varint,15,opt,name=rebuild,proto3" json:"rebuild,omitempty"`
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Dir           []byte                 `protobuf:"bytes,2,opt,name=dir,proto3" json:"dir,omitempty"`
+	LeaseNanos    int64                  `protobuf:"varint,3,opt,name=lease_nanos,json=leaseNanos,proto3" json:"lease_nanos,omitempty"`
+	Resume        bool                   `protobuf:"varint,4,opt,name=resume,proto3" json:"resume,omitempty"`
+	Finishes      bool                   `protobuf:"varint,5,opt,name=finishes,proto3" json:"finishes,omitempty"`
+	Code          string                 `protobuf:"bytes,6,opt,name=code,proto3" json:"code,omitempty"`
+	MaxFiles      int64                  `protobuf:"varint,7,opt,name=max_files,json=maxFiles,proto3" json:"max_files,omitempty"`
+	MaxBytes      int64                  `protobuf:"varint,8,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
+	Progress      *RunProgress           `protobuf:"bytes,9,opt,name=progress,proto3" json:"progress,omitempty"`
+	Recompute     bool                   `protobuf:"varint,10,opt,name=recompute,proto3" json:"recompute,omitempty"`
+	Reread        bool                   `protobuf:"varint,11,opt,name=reread,proto3" json:"reread,omitempty"`
+	TimesDir      []byte                 `protobuf:"bytes,12,opt,name=times_dir,json=timesDir,proto3" json:"times_dir,omitempty"`
+	Backdated     bool                   `protobuf:"varint,13,opt,name=backdated,proto3" json:"backdated,omitempty"`
+	Redo          bool                   `protobuf:"varint,14,opt,name=redo,proto3" json:"redo,omitempty"`
+	Rebuild       bool                   `protobuf:"varint,15,opt,name=rebuild,proto3" json:"rebuild,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -452,8 +426,8 @@ type RunProgress struct {
 	State         []byte                 `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
 	Files         []byte                 `protobuf:"bytes,4,opt,name=files,proto3" json:"files,omitempty"`
 	Staged        []*StagedTotals        `protobuf:"bytes,5,rep,name=staged,proto3" json:"staged,omitempty"`
-	Warnings      []string               `protobuf:"bytes,6,rep,name=warnings,proto3" json:"warnings,omitempty"` // since version 1.10
-	Earlier       []*StagedTotals        `protobuf:"bytes,7,rep,name=earlier,proto3" json:"earlier,omitempty"`   // likewise
+	Warnings      []string               `protobuf:"bytes,6,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Earlier       []*StagedTotals        `protobuf:"bytes,7,rep,name=earlier,proto3" json:"earlier,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1026,20 +1000,20 @@ type Node struct {
 	Sink          *Location              `protobuf:"bytes,9,opt,name=sink,proto3" json:"sink,omitempty"`
 	Sides         []int32                `protobuf:"varint,10,rep,packed,name=sides,proto3" json:"sides,omitempty"`
 	Lookup        []int32                `protobuf:"varint,11,rep,packed,name=lookup,proto3" json:"lookup,omitempty"`
-	Order         uint32                 `protobuf:"varint,12,opt,name=order,proto3" json:"order,omitempty"`              // plan.Order
-	Given         []uint64               `protobuf:"fixed64,13,rep,packed,name=given,proto3" json:"given,omitempty"`      // none if masters of an older release have dropped them
-	Filtered      []int32                `protobuf:"varint,14,rep,packed,name=filtered,proto3" json:"filtered,omitempty"` // none for programs before version 1.8, and unless all masters know it
+	Order         uint32                 `protobuf:"varint,12,opt,name=order,proto3" json:"order,omitempty"` // plan.Order
+	Given         []uint64               `protobuf:"fixed64,13,rep,packed,name=given,proto3" json:"given,omitempty"`
+	Filtered      []int32                `protobuf:"varint,14,rep,packed,name=filtered,proto3" json:"filtered,omitempty"`
 	Reduces       uint32                 `protobuf:"varint,15,opt,name=reduces,proto3" json:"reduces,omitempty"`
-	Calls         *Calls                 `protobuf:"bytes,16,opt,name=calls,proto3" json:"calls,omitempty"`                               // since protocol 2
-	Connector     *Connector             `protobuf:"bytes,17,opt,name=connector,proto3" json:"connector,omitempty"`                       // since protocol 2
-	Checkpoint    *Checkpoint            `protobuf:"bytes,18,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"`                     // since protocol 2
-	Loop          *Loop                  `protobuf:"bytes,19,opt,name=loop,proto3" json:"loop,omitempty"`                                 // since protocol 2
-	Options       string                 `protobuf:"bytes,20,opt,name=options,proto3" json:"options,omitempty"`                           // empty for programs before version 1.8, and unless all masters know it
-	Sort          *Sort                  `protobuf:"bytes,21,opt,name=sort,proto3" json:"sort,omitempty"`                                 // only with a plan_version
-	Needs         *Needs                 `protobuf:"bytes,22,opt,name=needs,proto3" json:"needs,omitempty"`                               // since protocol 3
-	Role          uint32                 `protobuf:"varint,23,opt,name=role,proto3" json:"role,omitempty"`                                // plan.Role; since plan_version 2
-	JoinKeys      []uint64               `protobuf:"varint,24,rep,packed,name=join_keys,json=joinKeys,proto3" json:"join_keys,omitempty"` // plan.MultiJoin.Keys; since plan_version 2
-	Lenient       uint32                 `protobuf:"varint,25,opt,name=lenient,proto3" json:"lenient,omitempty"`                          // since plan_version 2
+	Calls         *Calls                 `protobuf:"bytes,16,opt,name=calls,proto3" json:"calls,omitempty"`
+	Connector     *Connector             `protobuf:"bytes,17,opt,name=connector,proto3" json:"connector,omitempty"`
+	Checkpoint    *Checkpoint            `protobuf:"bytes,18,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"`
+	Loop          *Loop                  `protobuf:"bytes,19,opt,name=loop,proto3" json:"loop,omitempty"`
+	Options       string                 `protobuf:"bytes,20,opt,name=options,proto3" json:"options,omitempty"`
+	Sort          *Sort                  `protobuf:"bytes,21,opt,name=sort,proto3" json:"sort,omitempty"`
+	Needs         *Needs                 `protobuf:"bytes,22,opt,name=needs,proto3" json:"needs,omitempty"`
+	Role          uint32                 `protobuf:"varint,23,opt,name=role,proto3" json:"role,omitempty"`                                // plan.Role
+	JoinKeys      []uint64               `protobuf:"varint,24,rep,packed,name=join_keys,json=joinKeys,proto3" json:"join_keys,omitempty"` // plan.MultiJoin.Keys
+	Lenient       uint32                 `protobuf:"varint,25,opt,name=lenient,proto3" json:"lenient,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1362,13 +1336,12 @@ func (x *Sort) GetRanges() int32 {
 }
 
 type Connector struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	Name        []byte                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Concurrency int32                  `protobuf:"varint,2,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
-	// Only with a plan_version:
-	Effect        uint32 `protobuf:"varint,3,opt,name=effect,proto3" json:"effect,omitempty"` // plan.Effect
-	State         bool   `protobuf:"varint,4,opt,name=state,proto3" json:"state,omitempty"`
-	Address       uint64 `protobuf:"fixed64,5,opt,name=address,proto3" json:"address,omitempty"`
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          []byte                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Concurrency   int32                  `protobuf:"varint,2,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
+	Effect        uint32                 `protobuf:"varint,3,opt,name=effect,proto3" json:"effect,omitempty"` // plan.Effect
+	State         bool                   `protobuf:"varint,4,opt,name=state,proto3" json:"state,omitempty"`
+	Address       uint64                 `protobuf:"fixed64,5,opt,name=address,proto3" json:"address,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1500,8 +1473,8 @@ type Input struct {
 	Where         [][]byte               `protobuf:"bytes,6,rep,name=where,proto3" json:"where,omitempty"` // each a where.Condition as JSON
 	Multiline     bool                   `protobuf:"varint,7,opt,name=multiline,proto3" json:"multiline,omitempty"`
 	TablesAsFiles bool                   `protobuf:"varint,8,opt,name=tables_as_files,json=tablesAsFiles,proto3" json:"tables_as_files,omitempty"`
-	OnlyNew       bool                   `protobuf:"varint,9,opt,name=only_new,json=onlyNew,proto3" json:"only_new,omitempty"` // since protocol 2
-	Table         []byte                 `protobuf:"bytes,10,opt,name=table,proto3" json:"table,omitempty"`                    // since protocol 3
+	OnlyNew       bool                   `protobuf:"varint,9,opt,name=only_new,json=onlyNew,proto3" json:"only_new,omitempty"`
+	Table         []byte                 `protobuf:"bytes,10,opt,name=table,proto3" json:"table,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1607,19 +1580,18 @@ func (x *Input) GetTable() []byte {
 }
 
 type Found struct {
-	state    protoimpl.MessageState `protogen:"open.v1"`
-	Files    int64                  `protobuf:"varint,1,opt,name=files,proto3" json:"files,omitempty"`
-	Bytes    int64                  `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	LeftOut  int64                  `protobuf:"varint,3,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
-	Example  []byte                 `protobuf:"bytes,4,opt,name=example,proto3" json:"example,omitempty"`
-	Consumed int64                  `protobuf:"varint,5,opt,name=consumed,proto3" json:"consumed,omitempty"`
-	Adopted  int64                  `protobuf:"varint,6,opt,name=adopted,proto3" json:"adopted,omitempty"`
-	Consumes []byte                 `protobuf:"bytes,7,opt,name=consumes,proto3" json:"consumes,omitempty"`
-	// Since protocol 3:
-	Waiting       int64  `protobuf:"varint,8,opt,name=waiting,proto3" json:"waiting,omitempty"`
-	From          []byte `protobuf:"bytes,9,opt,name=from,proto3" json:"from,omitempty"`
-	To            []byte `protobuf:"bytes,10,opt,name=to,proto3" json:"to,omitempty"`
-	Layout        []byte `protobuf:"bytes,11,opt,name=layout,proto3" json:"layout,omitempty"`
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Files         int64                  `protobuf:"varint,1,opt,name=files,proto3" json:"files,omitempty"`
+	Bytes         int64                  `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	LeftOut       int64                  `protobuf:"varint,3,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
+	Example       []byte                 `protobuf:"bytes,4,opt,name=example,proto3" json:"example,omitempty"`
+	Consumed      int64                  `protobuf:"varint,5,opt,name=consumed,proto3" json:"consumed,omitempty"`
+	Adopted       int64                  `protobuf:"varint,6,opt,name=adopted,proto3" json:"adopted,omitempty"`
+	Consumes      []byte                 `protobuf:"bytes,7,opt,name=consumes,proto3" json:"consumes,omitempty"`
+	Waiting       int64                  `protobuf:"varint,8,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	From          []byte                 `protobuf:"bytes,9,opt,name=from,proto3" json:"from,omitempty"`
+	To            []byte                 `protobuf:"bytes,10,opt,name=to,proto3" json:"to,omitempty"`
+	Layout        []byte                 `protobuf:"bytes,11,opt,name=layout,proto3" json:"layout,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1738,7 +1710,7 @@ type Shuffle struct {
 	Combine       bool                   `protobuf:"varint,3,opt,name=combine,proto3" json:"combine,omitempty"`
 	Ordered       bool                   `protobuf:"varint,4,opt,name=ordered,proto3" json:"ordered,omitempty"`
 	Thin          bool                   `protobuf:"varint,5,opt,name=thin,proto3" json:"thin,omitempty"`
-	Optional      bool                   `protobuf:"varint,6,opt,name=optional,proto3" json:"optional,omitempty"` // false for programs before version 1.8, and unless all masters know it
+	Optional      bool                   `protobuf:"varint,6,opt,name=optional,proto3" json:"optional,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1819,15 +1791,15 @@ type Location struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Path          []byte                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
 	Suffix        string                 `protobuf:"bytes,2,opt,name=suffix,proto3" json:"suffix,omitempty"`
-	Mode          uint32                 `protobuf:"varint,3,opt,name=mode,proto3" json:"mode,omitempty"`                            // plan.Mode; masters before version 1.3 drop it, and refuse an output that exists
-	By            []string               `protobuf:"bytes,4,rep,name=by,proto3" json:"by,omitempty"`                                 // masters before version 1.3 drop it, and refuse the names of the parts
-	FileBytes     int64                  `protobuf:"varint,5,opt,name=file_bytes,json=fileBytes,proto3" json:"file_bytes,omitempty"` // the same
+	Mode          uint32                 `protobuf:"varint,3,opt,name=mode,proto3" json:"mode,omitempty"` // plan.Mode
+	By            []string               `protobuf:"bytes,4,rep,name=by,proto3" json:"by,omitempty"`
+	FileBytes     int64                  `protobuf:"varint,5,opt,name=file_bytes,json=fileBytes,proto3" json:"file_bytes,omitempty"`
 	Consumes      []byte                 `protobuf:"bytes,6,opt,name=consumes,proto3" json:"consumes,omitempty"`
-	CopyOf        []byte                 `protobuf:"bytes,7,opt,name=copy_of,json=copyOf,proto3" json:"copy_of,omitempty"`        // needs protocol 3
+	CopyOf        []byte                 `protobuf:"bytes,7,opt,name=copy_of,json=copyOf,proto3" json:"copy_of,omitempty"`
 	FileRows      int64                  `protobuf:"varint,8,opt,name=file_rows,json=fileRows,proto3" json:"file_rows,omitempty"` // masters only display these two
 	Files         int64                  `protobuf:"varint,9,opt,name=files,proto3" json:"files,omitempty"`
-	Table         bool                   `protobuf:"varint,10,opt,name=table,proto3" json:"table,omitempty"`                             // since plan_version 2
-	ByManifest    bool                   `protobuf:"varint,11,opt,name=by_manifest,json=byManifest,proto3" json:"by_manifest,omitempty"` // needs protocol 4
+	Table         bool                   `protobuf:"varint,10,opt,name=table,proto3" json:"table,omitempty"`
+	ByManifest    bool                   `protobuf:"varint,11,opt,name=by_manifest,json=byManifest,proto3" json:"by_manifest,omitempty"`
 	Members       [][]byte               `protobuf:"bytes,12,rep,name=members,proto3" json:"members,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1958,7 +1930,7 @@ type FileRange struct {
 	Stamp         string                 `protobuf:"bytes,7,opt,name=stamp,proto3" json:"stamp,omitempty"`
 	Blocks        bool                   `protobuf:"varint,8,opt,name=blocks,proto3" json:"blocks,omitempty"`
 	Divisible     bool                   `protobuf:"varint,9,opt,name=divisible,proto3" json:"divisible,omitempty"`
-	Detail        []byte                 `protobuf:"bytes,10,opt,name=detail,proto3" json:"detail,omitempty"` // since protocol 3
+	Detail        []byte                 `protobuf:"bytes,10,opt,name=detail,proto3" json:"detail,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2219,13 +2191,12 @@ type Stage struct {
 	Seals            bool                   `protobuf:"varint,15,opt,name=seals,proto3" json:"seals,omitempty"`
 	Grain            string                 `protobuf:"bytes,16,opt,name=grain,proto3" json:"grain,omitempty"`
 	Ordinals         int32                  `protobuf:"varint,17,opt,name=ordinals,proto3" json:"ordinals,omitempty"`
-	// Since plan_version 2:
-	JoinTree      []int32     `protobuf:"varint,18,rep,packed,name=join_tree,json=joinTree,proto3" json:"join_tree,omitempty"` // the two operands of one join after the other
-	Transfers     []*Transfer `protobuf:"bytes,19,rep,name=transfers,proto3" json:"transfers,omitempty"`
-	PausesFilters bool        `protobuf:"varint,20,opt,name=pauses_filters,json=pausesFilters,proto3" json:"pauses_filters,omitempty"`
-	TransferBytes int64       `protobuf:"varint,21,opt,name=transfer_bytes,json=transferBytes,proto3" json:"transfer_bytes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	JoinTree         []int32                `protobuf:"varint,18,rep,packed,name=join_tree,json=joinTree,proto3" json:"join_tree,omitempty"` // the two operands of one join after the other
+	Transfers        []*Transfer            `protobuf:"bytes,19,rep,name=transfers,proto3" json:"transfers,omitempty"`
+	PausesFilters    bool                   `protobuf:"varint,20,opt,name=pauses_filters,json=pausesFilters,proto3" json:"pauses_filters,omitempty"`
+	TransferBytes    int64                  `protobuf:"varint,21,opt,name=transfer_bytes,json=transferBytes,proto3" json:"transfer_bytes,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Stage) Reset() {
@@ -2513,7 +2484,7 @@ type Condition struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Exchange      int32                  `protobuf:"varint,1,opt,name=exchange,proto3" json:"exchange,omitempty"`
 	Small         bool                   `protobuf:"varint,2,opt,name=small,proto3" json:"small,omitempty"`
-	Bytes         int64                  `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"` // since plan_version 2
+	Bytes         int64                  `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2638,11 +2609,11 @@ type Task struct {
 	Hi             int32                  `protobuf:"varint,5,opt,name=hi,proto3" json:"hi,omitempty"`
 	Weight         float64                `protobuf:"fixed64,6,opt,name=weight,proto3" json:"weight,omitempty"`
 	FiltersJoin    bool                   `protobuf:"varint,7,opt,name=filters_join,json=filtersJoin,proto3" json:"filters_join,omitempty"`
-	Step           *Step                  `protobuf:"bytes,8,opt,name=step,proto3" json:"step,omitempty"` // in place of the other fields; an agent of version 1.7 passes it on unread
+	Step           *Step                  `protobuf:"bytes,8,opt,name=step,proto3" json:"step,omitempty"` // in place of the other fields
 	Orders         *Orders                `protobuf:"bytes,9,opt,name=orders,proto3" json:"orders,omitempty"`
 	Coalesced      *Coalesced             `protobuf:"bytes,10,opt,name=coalesced,proto3" json:"coalesced,omitempty"`
 	SliceBytes     int64                  `protobuf:"varint,11,opt,name=slice_bytes,json=sliceBytes,proto3" json:"slice_bytes,omitempty"`
-	SkipsTransfers uint64                 `protobuf:"varint,12,opt,name=skips_transfers,json=skipsTransfers,proto3" json:"skips_transfers,omitempty"` // since plan_version 2
+	SkipsTransfers uint64                 `protobuf:"varint,12,opt,name=skips_transfers,json=skipsTransfers,proto3" json:"skips_transfers,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3013,9 +2984,9 @@ func (x *Orders) GetSkip() []*Part {
 type Step struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          Step_Kind              `protobuf:"varint,1,opt,name=kind,proto3,enum=fletch.v1.Step_Kind" json:"kind,omitempty"`
-	Source        int32                  `protobuf:"varint,2,opt,name=source,proto3" json:"source,omitempty"`           // to plan or to release
-	Parts         []*Part                `protobuf:"bytes,3,rep,name=parts,proto3" json:"parts,omitempty"`              // to commit, in their order
-	Quarantine    []*Part                `protobuf:"bytes,4,rep,name=quarantine,proto3" json:"quarantine,omitempty"`    // likewise
+	Source        int32                  `protobuf:"varint,2,opt,name=source,proto3" json:"source,omitempty"` // to plan or to release
+	Parts         []*Part                `protobuf:"bytes,3,rep,name=parts,proto3" json:"parts,omitempty"`    // to commit, in their order
+	Quarantine    []*Part                `protobuf:"bytes,4,rep,name=quarantine,proto3" json:"quarantine,omitempty"`
 	Repeated      bool                   `protobuf:"varint,5,opt,name=repeated,proto3" json:"repeated,omitempty"`       // an earlier try may have committed
 	Hidden        [][]byte               `protobuf:"bytes,6,rep,name=hidden,proto3" json:"hidden,omitempty"`            // paths that no output may replace or extend
 	Partitions    int32                  `protobuf:"varint,7,opt,name=partitions,proto3" json:"partitions,omitempty"`   // to list: the job's setting
@@ -4078,13 +4049,12 @@ func (x *Frequent) GetShare() float64 {
 }
 
 type Quarantine struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	Records []byte                 `protobuf:"bytes,1,opt,name=records,proto3" json:"records,omitempty"` // the IDs of all records, 16 bytes each
-	First   string                 `protobuf:"bytes,2,opt,name=first,proto3" json:"first,omitempty"`
-	Part    *Part                  `protobuf:"bytes,3,opt,name=part,proto3" json:"part,omitempty"`
-	// Since 1.9:
-	Ids           *Part      `protobuf:"bytes,4,opt,name=ids,proto3" json:"ids,omitempty"`
-	Lost          *LostInput `protobuf:"bytes,5,opt,name=lost,proto3" json:"lost,omitempty"`
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Records       []byte                 `protobuf:"bytes,1,opt,name=records,proto3" json:"records,omitempty"` // the IDs of all records, 16 bytes each
+	First         string                 `protobuf:"bytes,2,opt,name=first,proto3" json:"first,omitempty"`
+	Part          *Part                  `protobuf:"bytes,3,opt,name=part,proto3" json:"part,omitempty"`
+	Ids           *Part                  `protobuf:"bytes,4,opt,name=ids,proto3" json:"ids,omitempty"`
+	Lost          *LostInput             `protobuf:"bytes,5,opt,name=lost,proto3" json:"lost,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4235,25 +4205,21 @@ var File_fletch_v1_graph_proto protoreflect.FileDescriptor
 
 const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\n" +
-	"\x15fletch/v1/graph.proto\x12\tfletch.v1\"\xd4\x03\n" +
+	"\x15fletch/v1/graph.proto\x12\tfletch.v1\"\x96\x03\n" +
 	"\x05Graph\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12%\n" +
 	"\x05nodes\x18\x02 \x03(\v2\x0f.fletch.v1.NodeR\x05nodes\x120\n" +
 	"\x14submitted_unix_nanos\x18\x03 \x01(\x03R\x12submittedUnixNanos\x12\x12\n" +
-	"\x04zone\x18\x04 \x01(\tR\x04zone\x12\x1b\n" +
-	"\trow_bytes\x18\x05 \x01(\bR\browBytes\x12\x1d\n" +
-	"\n" +
-	"omit_empty\x18\x06 \x01(\bR\tomitEmpty\x12\x14\n" +
-	"\x05steps\x18\a \x01(\bR\x05steps\x12\x14\n" +
+	"\x04zone\x18\x04 \x01(\tR\x04zone\x12\x14\n" +
 	"\x05adopt\x18\b \x01(\bR\x05adopt\x128\n" +
 	"\vcheckpoints\x18\t \x01(\v2\x16.fletch.v1.CheckpointsR\vcheckpoints\x12,\n" +
 	"\aearlier\x18\n" +
 	" \x01(\v2\x12.fletch.v1.EarlierR\aearlier\x12\x12\n" +
-	"\x04args\x18\v \x01(\tR\x04args\x12!\n" +
-	"\fplan_version\x18\f \x01(\rR\vplanVersion\x12\x1f\n" +
+	"\x04args\x18\v \x01(\tR\x04args\x12\x1f\n" +
 	"\vsplit_bytes\x18\r \x01(\x03R\n" +
 	"splitBytes\x12$\n" +
-	"\x03run\x18\x0e \x01(\v2\x12.fletch.v1.RunSpecR\x03run\"\xa1\x03\n" +
+	"\x03run\x18\x0e \x01(\v2\x12.fletch.v1.RunSpecR\x03run\x12)\n" +
+	"\x10fixed_partitions\x18\x0f \x01(\bR\x0ffixedPartitionsJ\x04\b\x05\x10\bJ\x04\b\f\x10\r\"\xa1\x03\n" +
 	"\aRunSpec\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x10\n" +
 	"\x03dir\x18\x02 \x01(\fR\x03dir\x12\x1f\n" +

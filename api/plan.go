@@ -68,7 +68,7 @@ func StageSpecOf(s *plan.Spec) *StageSpec {
 		g, f := r.Runs, r.Folding
 		m.Rule.Runs = &TaskRule_Grain{SingleBytes: g.SingleBytes, Count: narrow(g.Count), MinBytes: g.MinBytes, MaxBytes: g.MaxBytes}
 		m.Rule.StripesLeft, m.Rule.StripesRight, m.Rule.StripeBytes = r.Striped[0], r.Striped[1], r.StripeBytes
-		m.Rule.Exact, m.Rule.FewRuns = r.Exact, narrow(r.FewRuns)
+		m.Rule.FewRuns = narrow(r.FewRuns)
 		m.Rule.Folding = &TaskRule_Folding{Copies: f.Copies, KeyBytes: f.KeyBytes, GrowingBytes: f.GrowingBytes, InputBytes: f.InputBytes}
 	}
 	m.Writes = Each(s.Writes, func(kind plan.OutputKind) uint32 { return uint32(kind) })
@@ -126,7 +126,7 @@ func (c *checker) taskRule(m *TaskRule) plan.TaskRule {
 			WholeBytes: c.size("what is read whole", m.GetSampleWholeBytes()),
 		},
 		Striped: [2]bool{m.GetStripesLeft(), m.GetStripesRight()}, StripeBytes: c.size("a stripe's size", m.GetStripeBytes()),
-		Exact: m.GetExact(), FewRuns: c.index("its few runs", m.GetFewRuns(), math.MaxInt32),
+		FewRuns: c.index("its few runs", m.GetFewRuns(), math.MaxInt32),
 		Runs: plan.Grain{
 			SingleBytes: c.size("a run's size", g.GetSingleBytes()), Count: c.index("its runs", g.GetCount(), math.MaxInt32),
 			MinBytes: c.size("a run's size", g.GetMinBytes()), MaxBytes: c.size("a run's size", g.GetMaxBytes()),

@@ -408,7 +408,6 @@ type TaskRule struct {
 	StripesLeft      bool                   `protobuf:"varint,12,opt,name=stripes_left,json=stripesLeft,proto3" json:"stripes_left,omitempty"`
 	StripesRight     bool                   `protobuf:"varint,13,opt,name=stripes_right,json=stripesRight,proto3" json:"stripes_right,omitempty"`
 	StripeBytes      int64                  `protobuf:"varint,14,opt,name=stripe_bytes,json=stripeBytes,proto3" json:"stripe_bytes,omitempty"`
-	Exact            bool                   `protobuf:"varint,15,opt,name=exact,proto3" json:"exact,omitempty"`
 	FewRuns          int32                  `protobuf:"varint,16,opt,name=few_runs,json=fewRuns,proto3" json:"few_runs,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
@@ -540,13 +539,6 @@ func (x *TaskRule) GetStripeBytes() int64 {
 		return x.StripeBytes
 	}
 	return 0
-}
-
-func (x *TaskRule) GetExact() bool {
-	if x != nil {
-		return x.Exact
-	}
-	return false
 }
 
 func (x *TaskRule) GetFewRuns() int32 {
@@ -1056,7 +1048,7 @@ const file_fletch_v1_plan_proto_rawDesc = "" +
 	"\x05needs\x18\x06 \x01(\v2\x10.fletch.v1.NeedsR\x05needs\x1a7\n" +
 	"\x05Limit\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12\x1a\n" +
-	"\battempts\x18\x02 \x01(\x05R\battempts\"\xb3\x06\n" +
+	"\battempts\x18\x02 \x01(\x05R\battempts\"\xa3\x06\n" +
 	"\bTaskRule\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x14\n" +
 	"\x05tasks\x18\x02 \x01(\x05R\x05tasks\x12\x14\n" +
@@ -1075,8 +1067,7 @@ const file_fletch_v1_plan_proto_rawDesc = "" +
 	"\afolding\x18\v \x01(\v2\x1b.fletch.v1.TaskRule.FoldingR\afolding\x12!\n" +
 	"\fstripes_left\x18\f \x01(\bR\vstripesLeft\x12#\n" +
 	"\rstripes_right\x18\r \x01(\bR\fstripesRight\x12!\n" +
-	"\fstripe_bytes\x18\x0e \x01(\x03R\vstripeBytes\x12\x14\n" +
-	"\x05exact\x18\x0f \x01(\bR\x05exact\x12\x19\n" +
+	"\fstripe_bytes\x18\x0e \x01(\x03R\vstripeBytes\x12\x19\n" +
 	"\bfew_runs\x18\x10 \x01(\x05R\afewRuns\x1az\n" +
 	"\x05Grain\x12!\n" +
 	"\fsingle_bytes\x18\x01 \x01(\x03R\vsingleBytes\x12\x14\n" +
@@ -1088,7 +1079,7 @@ const file_fletch_v1_plan_proto_rawDesc = "" +
 	"\tkey_bytes\x18\x02 \x01(\x03R\bkeyBytes\x12#\n" +
 	"\rgrowing_bytes\x18\x03 \x01(\x03R\fgrowingBytes\x12\x1f\n" +
 	"\vinput_bytes\x18\x04 \x01(\x03R\n" +
-	"inputBytes\"\xdc\x04\n" +
+	"inputBytesJ\x04\b\x0f\x10\x10\"\xdc\x04\n" +
 	"\bDivision\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x05R\x05stage\x12\x18\n" +
 	"\alengths\x18\x02 \x03(\x03R\alengths\x12\x12\n" +

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"fletch/api"
 	"fletch/internal/files/pathname"
 	"fletch/internal/plan"
 )
@@ -18,6 +17,7 @@ const saveEvery = 10
 func (s *Submission) graph() (_ *plan.Graph, warnings []string, err error) {
 	g := *s.Graph
 	g.Nodes, g.Adopt, g.SplitBytes = slices.Clone(g.Nodes), s.Adopt, s.SplitBytes
+	g.FixedPartitions = s.Partitions > 0
 	for i := range g.Nodes {
 		if n := &g.Nodes[i]; n.ReadsStdin() || n.WritesStdout() {
 			return nil, nil, fmt.Errorf("%v: - is standard input or output, which a job on a cluster does not have: "+
@@ -52,16 +52,8 @@ func (s *Submission) graph() (_ *plan.Graph, warnings []string, err error) {
 	return &g, warnings, err
 }
 
-// run returns the settings of the job's run, or nil if its program is too old for them.
+// run returns the settings of the job's run.
 func (s *Submission) run(g *plan.Graph) (r *plan.RunSpec, err error) {
-	if g.PlanVersion == 0 {
-		repairs := s.Redo || s.Rebuild || s.Reread || s.Recompute
-		limited := s.MaxNewFiles != 0 || s.MaxNewBytes != 0
-		if repairs || limited || s.RunID != "" || s.Lease != 0 {
-			return nil, api.ErrOldProgram
-		}
-		return nil, nil
-	}
 	if err := plan.CheckRunID(s.RunID); err != nil { // a message would replace what is not UTF-8
 		return nil, fmt.Errorf("--id: %w", err)
 	}

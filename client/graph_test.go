@@ -1,14 +1,13 @@
 package client
 
 import (
-	"strings"
 	"testing"
 
 	"fletch/internal/plan"
 )
 
 func TestRunOfSubmission(t *testing.T) {
-	g := &plan.Graph{PlanVersion: plan.Version, Nodes: []plan.Node{{Checkpoint: &plan.Checkpoint{}}, {Kind: plan.Sink, Sink: &plan.Location{Path: "/data/out"}}}}
+	g := &plan.Graph{Nodes: []plan.Node{{Checkpoint: &plan.Checkpoint{}}, {Kind: plan.Sink, Sink: &plan.Location{Path: "/data/out"}}}}
 	s := Submission{Graph: g, Plugin: "sum", RunID: "monday", MaxNewFiles: 3, Reread: true}
 	have, _, err := s.graph()
 	want := plan.RunSpec{ID: "monday", Dir: "/data/.out.checkpoints", Lease: plan.DefaultLease, Code: "sum", MaxFiles: 3}
@@ -16,19 +15,11 @@ func TestRunOfSubmission(t *testing.T) {
 	if err != nil || *have.Run != want || !have.Checkpoints.Resume || g.Run != nil {
 		t.Errorf("%+v: %v", have, err)
 	}
-
-	g.PlanVersion, s.Reread = 0, false
-	if _, _, err := s.graph(); err == nil || !strings.Contains(err.Error(), "rebuild the job") {
-		t.Errorf("an old program with a name: %v", err)
-	}
-	if have, _, err := (&Submission{Graph: g}).graph(); err != nil || have.Run != nil {
-		t.Errorf("an old program: %+v: %v", have, err)
-	}
 }
 
 func TestRedoReplacesOutputsUnlessItFinishes(t *testing.T) {
 	for _, finishes := range []bool{false, true} {
-		g := &plan.Graph{PlanVersion: plan.Version, Run: &plan.RunSpec{Finishes: finishes}}
+		g := &plan.Graph{Run: &plan.RunSpec{Finishes: finishes}}
 		g.Nodes = []plan.Node{{Kind: plan.Sink, Sink: &plan.Location{Path: "/data/out"}}}
 		have, _, err := (&Submission{Graph: g, RunID: "monday", Redo: true}).graph()
 		if err != nil || !have.Run.Redo || have.Nodes[0].Replaces() == finishes {

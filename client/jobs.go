@@ -132,7 +132,6 @@ func (s *Submission) request() (*api.SubmitRequest, error) {
 	}
 	// So local times that the job's functions format are the same on all workers and here.
 	r.Graph.Zone = zone()
-	r.Graph.OmitEmpty = s.Graph.OmitEmpty && s.Partitions == 0 // executors see the graph, but not the settings
 	if r.Environment, err = s.environment(); err != nil {
 		return nil, err
 	}

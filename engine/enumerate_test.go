@@ -8,7 +8,6 @@ import (
 	"fletch/engine"
 	"fletch/internal/plan"
 	"fletch/internal/plan/planner"
-	"fletch/internal/plan/planner/current"
 )
 
 // graphTo returns the graph of a job that writes a dataset. The sink is its last node.
@@ -26,7 +25,7 @@ func graphTo[T any](t *testing.T, d engine.Dataset[T], to plan.Location) *plan.G
 func stagesOf[T any](t *testing.T, d engine.Dataset[T], to plan.Location) []plan.Spec {
 	t.Helper()
 	g := graphTo(t, d, to)
-	p, err := current.For(g, current.Rules()).Plan(planner.Job{Graph: g})
+	p, err := planner.DefaultRules().Plan(planner.Job{Graph: g})
 	if err != nil {
 		t.Fatal(err)
 	}

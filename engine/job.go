@@ -133,7 +133,7 @@ func (j *Job) Match(submitted *plan.Graph) error {
 }
 
 func (j *Job) graph() *plan.Graph {
-	g := &plan.Graph{Job: j.name, Nodes: make([]plan.Node, len(j.ops)), RowBytes: true, OmitEmpty: true, Steps: true, PlanVersion: plan.Version}
+	g := &plan.Graph{Job: j.name, Nodes: make([]plan.Node, len(j.ops))}
 	g.Args = fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q", j.args)))
 	for i, op := range j.ops {
 		g.Nodes[i] = op.Node

@@ -23,7 +23,7 @@ import (
 	"fletch/internal/data/batch"
 	"fletch/internal/data/budget"
 	"fletch/internal/plan"
-	"fletch/internal/plan/planner/current"
+	"fletch/internal/plan/planner"
 	_ "fletch/test/seed" // seeds rapid
 )
 
@@ -51,7 +51,7 @@ func newJobRunner(t *testing.T, job *engine.Job) *jobRunner {
 	}
 	b := &jobRunner{t: t, program: job.Program(), shareBytes: 1 << 40, partitions: 3, ports: map[int]*port{}}
 	b.memory = memory.NewCheckedAllocator(memory.NewGoAllocator())
-	if b.stages, err = new(current.Rules()).Stages(graph); err != nil {
+	if b.stages, err = planner.DefaultRules().Stages(graph); err != nil {
 		t.Fatal(err)
 	}
 	for _, n := range graph.Nodes {

@@ -13,7 +13,6 @@ import (
 	"fletch/internal/files/storagetest"
 	"fletch/internal/plan"
 	"fletch/internal/plan/planner"
-	"fletch/internal/plan/planner/current"
 )
 
 // unquoted returns a file of at least the given size, with two columns and no quotes.
@@ -62,7 +61,7 @@ func TestBytesReadWithoutQuotes(t *testing.T) {
 	const maxLine = 4 << 20
 	whole := unquoted("unquoted", 64<<20)
 	ranges := cutEvenly(whole, 8)
-	sample := planner.Sampled(new(current.Rules()).Sampling, []plan.Split{{Files: []plan.FileRange{whole}, Bytes: whole.Size}})[0].Files
+	sample := planner.Sampled(planner.DefaultRules().Sampling, []plan.Split{{Files: []plan.FileRange{whole}, Bytes: whole.Size}})[0].Files
 	for name, c := range map[string]struct {
 		ranges []plan.FileRange
 		sample bool

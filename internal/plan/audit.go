@@ -7,7 +7,7 @@ type Audit struct {
 	StateLost bool
 	// Undone has the commits with a stored value whose rows a restore has removed, by the IDs of their sinks. Revived has
 	// those whose rows it has brought back. Both are the net effect since the latest commit that has recorded its ID. A
-	// commit of version 1.9 has not, and appears as "".
+	// commit without a recorded ID appears as "".
 	Undone, Revived []string
 }
 

@@ -81,7 +81,7 @@ func otherRecords(want, have *Graph) error {
 	for i := range want.Nodes {
 		w, h := &want.Nodes[i], &have.Nodes[i]
 		if w.Source == nil || len(w.Given) != len(h.Given) || slices.Equal(w.Given, h.Given) {
-			continue // no hashes: masters of an older release have dropped them
+			continue
 		}
 		switch {
 		case w.Given[0] != h.Given[0]:

@@ -53,8 +53,7 @@ type Seal struct {
 	Pieces []Part `json:"pieces"` // in the order of their partitions
 	// Quarantine are the files with the records that the stages before the checkpoint have quarantined.
 	Quarantine []Part `json:"quarantine,omitempty"`
-	// Checksums are those of the checkpoint and of its forks, ranked: see Checksums.Ranked. Seals of version 1.10 and
-	// earlier have none.
+	// Checksums are those of the checkpoint and of its forks, ranked: see Checksums.Ranked. They are optional.
 	Checksums Checksums `json:"checksums,omitempty"`
 }
 

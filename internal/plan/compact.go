@@ -47,17 +47,11 @@ func withoutLists(g *Graph) *Graph {
 	return l.Graph(g)
 }
 
-// Unlisted returns a graph as it was before its inputs were listed, and without the fields that a leader may remove.
+// Unlisted returns the operators of a graph as they were before its inputs were listed.
 func Unlisted(g *Graph) *Graph {
 	out := &Graph{Job: g.Job, Nodes: slices.Clone(g.Nodes)}
 	for i := range out.Nodes {
 		n := &out.Nodes[i]
-		*n = n.WithoutOptional()
-		n.Filtered, n.Reduces, n.Options, n.Connector = nil, 0, "", n.Connector.Bare()
-		n.MultiJoin, n.Lenient = nil, 0
-		if n.Role == RolePlainScan { // the other roles are derived again
-			n.Role = 0
-		}
 		if n.Source != nil {
 			source := *n.Source
 			source.Found, n.Source = nil, &source
@@ -76,9 +70,6 @@ func Outline(g *Graph) *Graph {
 	for i := range out.Nodes {
 		n := &out.Nodes[i]
 		n.Type, n.Site = "", ""
-		if n.MultiJoin != nil { // it is stored only with the version, and the job's stages and counts refer to its order
-			out.PlanVersion = g.PlanVersion
-		}
 		if n.Source != nil && !n.ReadsTable() { // a table decides whether the job has a record
 			n.Source = &Input{Items: n.Source.Items, ItemBytes: n.Source.ItemBytes, OnlyNew: n.Source.OnlyNew, Found: n.Source.Found}
 		}
@@ -86,8 +77,7 @@ func Outline(g *Graph) *Graph {
 	return out
 }
 
-// GraphBytes estimates the memory that a graph takes. Masters decide by it which jobs to forget, so it must not count new fields: a master
-// that drops them would decide differently.
+// GraphBytes estimates the memory that a graph takes. Masters decide by it which jobs to forget.
 func GraphBytes(g *Graph) int64 {
 	n := int64(len(g.Job))
 	if g.Earlier != nil {

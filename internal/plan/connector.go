@@ -17,14 +17,6 @@ type Connector struct {
 	Address uint64 `json:"-"`               // a hash that tells apart destinations with one name; may be zero
 }
 
-// Bare returns the connector without the fields that clients and masters before version 1.9 drop. It returns nil for nil.
-func (c *Connector) Bare() *Connector {
-	if c == nil {
-		return nil
-	}
-	return &Connector{Name: c.Name, Concurrency: c.Concurrency}
-}
-
 // Effect is what the commit of a connector's sink does to the records of earlier jobs.
 type Effect uint8
 

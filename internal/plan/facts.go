@@ -8,8 +8,6 @@ type Facts struct {
 	Partitions int
 	// Slots is how many tasks can run at once; zero if that is unknown. No output depends on it.
 	Slots int
-	// OneWayToSinks makes joins always shuffle both inputs if a sink takes their result, as in the plans of masters before version 1.2.
-	OneWayToSinks bool
 	// Tasks is the number of tasks by stage, zero for a stage that is not planned yet. It may be nil if no stage is.
 	Tasks []int
 	// Complete records for each stage whether all its tasks are committed. It may be nil if no stage is complete.

@@ -42,12 +42,9 @@ type Graph struct {
 	Submitted int64 `json:"submitted,omitempty"`
 	// Zone is the time zone of the machine where it was submitted, in the form of time.LoadLocation or of api.ZoneRules; empty if that is unknown.
 	Zone string `json:"zone,omitempty"`
-	// RowBytes is set if the job's program measures shuffled data by the size of its rows: see ShuffleOutput. Programs before version 1.2
-	// measure frames, whose size depends on the memory.
-	RowBytes bool `json:"row_bytes,omitempty"`
-	// OmitEmpty makes outputs omit empty parts, unless the number of partitions was set explicitly. It also lets a sort of few records leave
-	// partitions empty, so a client clears it if the user has set their number.
-	OmitEmpty bool `json:"omit_empty,omitempty"`
+	// FixedPartitions says that the user has set the number of partitions, so a sort of few records fills them all.
+	// The submitter sets it for executors, which don't see the job's settings.
+	FixedPartitions bool `json:"-"`
 	// Adopt makes sources with Input.OnlyNew record files as consumed that they would otherwise refuse. The submitter sets it.
 	Adopt bool `json:"adopt,omitempty"`
 	// SplitBytes is the size of the splits of files, each of which is then read by one task. Zero follows the input's size. The submitter sets it.
@@ -56,24 +53,11 @@ type Graph struct {
 	Checkpoints *Checkpoints `json:"checkpoints,omitempty"`
 	// Earlier is set by the list step if the job has a checkpoint directory.
 	Earlier *Earlier `json:"earlier,omitempty"`
-	// Run is nil if the job's submitter, its program or a master is older than version 1.9. The submitter sets it.
+	// Run has the settings of the job's run. It is nil only until the submitter sets it.
 	Run *RunSpec `json:"-"`
 	// Args is a hash of the job's arguments.
 	Args string `json:"-"`
-
-	// Steps is set if the job's program can list and publish files. Programs before version 1.8 can't.
-	Steps bool `json:"-"`
-	// PlanVersion is the latest version of plans that the job's program can run. It is zero for programs before version 1.9.
-	PlanVersion uint32 `json:"-"`
 }
-
-// Joins reports whether the graph has a join that may look up one of its inputs.
-func (g *Graph) Joins() bool {
-	return slices.ContainsFunc(g.Nodes, func(n Node) bool { return len(n.Lookup) > 0 })
-}
-
-// MayLookUp reports whether the graph has a join or a sort that may avoid a shuffle before a sink, and its program supports that.
-func (g *Graph) MayLookUp() bool { return (g.Joins() || g.HasOptional()) && g.RowBytes }
 
 // Filters reports whether the graph has a join whose inputs may be filtered. Only then do Node.Filtered and Node.Reduces affect the plan.
 func (g *Graph) Filters() bool {
@@ -123,7 +107,7 @@ type Node struct {
 
 	Checkpoint *Checkpoint `json:"checkpoint,omitempty"` // set for an Exchange that is stored
 	Loop       *Loop       `json:"loop,omitempty"`       // set for the Exchange with which a loop begins
-	Sort       *Sort       `json:"-"`                    // set for the optional Exchange of a sort, unless Graph.PlanVersion is zero
+	Sort       *Sort       `json:"-"`                    // set for the optional Exchange of a sort
 	MultiJoin  *MultiJoin  `json:"-"`                    // set for the last Join of a chain whose order the planner chooses
 }
 

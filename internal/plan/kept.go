@@ -3,7 +3,7 @@ package plan
 import "slices"
 
 // Keeps reports whether the node is an exchange that stores its input in order, and is not optional. Its partitions are ranges of that order: see
-// KeptPartition. Any number of them gives the right result, so masters before version 1.9 can plan it like any other exchange.
+// KeptPartition. Any number of them gives the right result.
 func (n *Node) Keeps() bool { return n.Exchange != nil && n.Role == RoleKeep }
 
 // KeptPartition returns the partition of an exchange that keeps its input, or of a checkpoint, for the records of one split or partition that a stage reads. Each

@@ -13,8 +13,7 @@ type Metrics struct {
 	SpillWaitNanos int64 `json:"spill_wait_nanos"` // how long attempts waited for the temporary directory
 	GrantedBytes   int64 `json:"granted_bytes"`    // the memory that attempts were granted, added up
 	PeakBytes      int64 `json:"peak_bytes"`       // the most memory that one attempt held at a time
-	// Where the time of the attempts went. What is left of RunNanos is the time of the operators. All are zero if the program that ran them is older
-	// than version 1.5.
+	// Where the time of the attempts went. What is left of RunNanos is the time of the operators.
 	RunNanos   int64 `json:"run_nanos"`   // from the start order to the end
 	WaitNanos  int64 `json:"wait_nanos"`  // until there was memory and a core
 	ReadNanos  int64 `json:"read_nanos"`  // reading and decoding the input

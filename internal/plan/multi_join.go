@@ -8,12 +8,9 @@ import (
 // MaxJoinInputs is the most inputs of a MultiJoin.
 const MaxJoinInputs = 64
 
-// JoinsVersion is the version of plans from which programs run Stage.JoinTree, Transfers and PausesFilters.
-const JoinsVersion = 2
-
 // OrdersJoins reports whether a graph has a MultiJoin whose order the planner may choose.
 func OrdersJoins(g *Graph) bool {
-	return g.PlanVersion >= JoinsVersion && slices.ContainsFunc(g.Nodes, func(n Node) bool { return n.MultiJoin != nil })
+	return slices.ContainsFunc(g.Nodes, func(n Node) bool { return n.MultiJoin != nil })
 }
 
 // InputSet is a set of the inputs of a MultiJoin, with one bit for each.
@@ -37,7 +34,7 @@ func (s InputSet) Members() (inputs []int) {
 }
 
 // MultiJoin describes an inner join of several inputs. The graph has it as a Chain of ordinary joins in the order of DeclaredTree. That is a
-// valid plan, which older masters run. The planner may choose another order, which changes only what feeds each exchange of the chain.
+// valid plan. The planner may choose another order, which changes only what feeds each exchange of the chain.
 type MultiJoin struct {
 	// Keys has, for each value that conditions require to be equal, the inputs that have it.
 	Keys []InputSet

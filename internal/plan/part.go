@@ -20,8 +20,7 @@ type Part struct {
 // MaxFiles is how many files a part may have. The limit exists because each file has to be synced.
 const MaxFiles = 10_000
 
-// ListMark ends the name of a part that is a list of files. It is not allowed in other names. So a master before version 1.3 refuses the part,
-// instead of publishing the list.
+// ListMark ends the name of a part that is a list of files. It is not allowed in other names.
 const ListMark = "="
 
 // Count returns the number of output files in the part.

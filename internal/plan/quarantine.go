@@ -10,7 +10,7 @@ import (
 const (
 	// MaxFailedRecords is how many records a job may quarantine.
 	MaxFailedRecords = 1_000_000_000
-	// MaxInlineRecords is the greatest limit that version 1.8 knows. Up to it, messages and the masters' state have the IDs of the records.
+	// MaxInlineRecords is the greatest limit at which messages and the masters' state have the IDs of the records.
 	// A job with a greater limit stores them beside its output.
 	MaxInlineRecords = 10_000
 )

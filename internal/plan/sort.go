@@ -16,13 +16,9 @@ func (s *Sort) fits(g *Graph, kept *Node) bool {
 		ranges.Exchange != nil && slices.Equal(ranges.Inputs, kept.Inputs) && slices.Equal(ranges.Sides, []int{s.Bounds})
 }
 
-// SortAt returns the sort whose optional exchange is a node, or nil. Programs before version 1.9 don't describe their sorts, whose exchanges
-// are four consecutive nodes.
+// SortAt returns the sort whose optional exchange is a node, or nil.
 func SortAt(g *Graph, id int) *Sort {
 	s := g.Nodes[id].Sort
-	if g.PlanVersion == 0 && g.Nodes[id].Optional() {
-		s = &Sort{Sample: id + 1, Bounds: id + 2, Ranges: id + 3}
-	}
 	if s == nil || min(s.Sample, s.Bounds, s.Ranges) <= id || max(s.Sample, s.Bounds, s.Ranges) >= len(g.Nodes) || !s.fits(g, &g.Nodes[id]) {
 		return nil
 	}
@@ -36,16 +32,6 @@ func (g *Graph) HasOptional() bool {
 
 // Optional reports whether the node is an exchange with Shuffle.Optional.
 func (n *Node) Optional() bool { return n.Exchange != nil && n.Exchange.Optional }
-
-// WithoutOptional returns the node as masters before version 1.8 know it.
-func (n *Node) WithoutOptional() Node {
-	out := *n
-	if n.Optional() {
-		x := *n.Exchange
-		x.Optional, out.Exchange, out.Sort = false, &x, nil
-	}
-	return out
-}
 
 // WriterStage returns the number of the stage that writes an exchange with the records that s reads. It is s, or the stage of which s reads
 // a sample. If a join has two variants, both stages belong to the same one.

@@ -5,15 +5,12 @@ import (
 	"slices"
 )
 
-// Version is the latest version of plans that a program of this build can run: see Graph.PlanVersion.
-const Version = 2
-
 // Plan is what the planner has decided for a job whose sources are listed. Masters store it, and never compute it again.
 type Plan struct {
 	Stages []Spec     // in topological order; Stages[i].ID == i
 	Loops  []LoopSpec // in the order of their first stages
 	Notes  []string   // for people: what the job takes from earlier runs, and why
-	// RulesID identifies the rules that have made the stages. It is part of the layout of checkpoints, and empty for the rules of version 1.8.
+	// RulesID identifies the rules that have made the stages. It is part of the layout of checkpoints.
 	RulesID string
 }
 

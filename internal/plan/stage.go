@@ -38,7 +38,7 @@ type Stage struct {
 	// Seals is set if the stage has no outputs, and its one task records that its root, a checkpoint, is complete.
 	Seals bool `json:"seals,omitempty"`
 	// Grain describes how the stage's input is divided, as far as that can show in what the stage writes. It is part of the layout of checkpoints.
-	// It is empty if the stage is divided as in version 1.8.
+	// It is empty if the planner's Scale does not apply to the stage.
 	Grain string `json:"grain,omitempty"`
 	// Ordinals is the number of splits, slices or partitions that the stage reads, if it keeps their records in fewer partitions. Otherwise it is zero.
 	Ordinals int `json:"ordinals,omitempty"`

@@ -6,9 +6,7 @@ type TaskRule struct {
 	// Tasks is the number of tasks, for EqualItems, EqualPartitions and SpacedPartitions. SlicedSplits makes about so many, and
 	// CoalescedPartitions too, if it has enough runs and no task gets more than GroupBytes.
 	Tasks int
-	// Exact makes CoalescedPartitions aim at a multiple of Tasks, so that the slots don't wait for one last task.
-	Exact bool
-	// FewRuns is a number of runs that it does not exceed in order to give them equal numbers of partitions.
+	// FewRuns is a number of runs that CoalescedPartitions does not exceed in order to give them equal numbers of partitions.
 	FewRuns int
 	// Items and ItemBytes are those of the source's Input, for EqualItems.
 	Items, ItemBytes int64

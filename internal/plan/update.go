@@ -17,7 +17,7 @@ type Update struct {
 	Repairs bool `json:"repairs,omitempty"`
 	// Repeats lets the commit happen although the output has Run, because it is a Repair.
 	Repeats bool `json:"repeats,omitempty"`
-	// Entry is added to the output's ledger, and is in the encoding of package ledger. Version 1.9 has none.
+	// Entry is added to the output's ledger, and is in the encoding of package ledger. It may be empty.
 	Entry string `json:"entry,omitempty"`
 }
 

@@ -129,7 +129,7 @@ func (p *problems) node(g *Graph, i int) {
 	default:
 		p.check(len(n.Inputs) > 0, "%s: it has no input", name)
 	}
-	p.check(n.Sort == nil || g.PlanVersion == 0 || SortAt(g, i) != nil, "%s: its exchanges are not those of a sort", name)
+	p.check(n.Sort == nil || SortAt(g, i) != nil, "%s: its exchanges are not those of a sort", name)
 	p.descriptions(name, n)
 }
 

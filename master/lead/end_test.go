@@ -31,7 +31,6 @@ func TestRecalledAttemptsAreNoFailures(t *testing.T) {
 	first := w.connect(&api.Hello{Id: "w1", Slots: 1})
 	w.pass(lostAfter)
 	graph, remote := graphOf("a"), plan.Split{Files: []plan.FileRange{{Path: "s3://b/x", Length: 1, Size: 1, Stamp: " 1"}}, Bytes: 1}
-	graph.PlanVersion = 1
 	if _, err := w.machine.Apply(planlog.New().Submit(state.Submit{ID: "a", Graph: graph, Splits: map[int][]plan.Split{0: slices.Repeat([]plan.Split{remote}, 3)}, At: w.now})); err != nil {
 		t.Fatal(err)
 	}

@@ -13,9 +13,6 @@ import (
 // use a worker would wait for that. It chooses workers as the scheduler does, and leaves out the one that performs the job's steps: that
 // one opens the plugin as soon as it has begun the outputs.
 func (l *Coordinator) preload(now time.Time, j *job) {
-	if !j.state.Graph.Steps { // a program before version 1.8 takes only one Load
-		return
-	}
 	free := func(w *worker) int { return w.slots() - len(w.running) }
 	var workers []*worker
 	for _, w := range l.workers {

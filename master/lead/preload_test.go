@@ -13,9 +13,8 @@ import (
 func TestPreload(t *testing.T) {
 	for _, test := range []struct {
 		files int
-		steps bool // the job's program is of version 1.8 or later
 		want  []string
-	}{{1, true, nil}, {3, true, []string{"w2", "w3"}}, {9, true, []string{"w2", "w3", "w4"}}, {9, false, nil}} {
+	}{{1, nil}, {3, []string{"w2", "w3"}}, {9, []string{"w2", "w3", "w4"}}} {
 		w := newWorld(t)
 		w.perform = func(s *api.Step) *api.AttemptEnded {
 			e := performed(s)
@@ -27,7 +26,6 @@ func TestPreload(t *testing.T) {
 		}
 		w.pass(lostAfter)
 		graph := graphOf("a")
-		graph.Steps = test.steps
 		w.leader.Submit(w.now, state.Submit{ID: "a", Graph: graph}, func(_ []string, err error) {
 			if err != nil {
 				t.Error(err)

@@ -323,7 +323,7 @@ func (l *Coordinator) order(now time.Time, s *step, w *worker) {
 	j, c := s.job, w.connection
 	// The job's executor is there anyway, or will be needed. But its code may be why a try has failed, or the job itself. And not each
 	// worker that is asked should fetch a job whose input is wrong.
-	why, usable := forFiles, j.state.Graph.Steps && l.incompatibility(j, w) == ""
+	why, usable := forFiles, !j.filesOnly && l.incompatibility(j, w) == ""
 	first := !j.state.Status.Ended() && s.crashes+s.cycles == 0 && s.cycle.best.worker == nil
 	if s.needsCode() || usable && first {
 		why = forCode

@@ -341,25 +341,15 @@ func TestNewLeaderWaitsForWorkers(t *testing.T) {
 	}
 }
 
-// TestProgramsOfSteps checks which program performs the steps of which job.
-func TestProgramsOfSteps(t *testing.T) {
-	plugin, program := strings.Repeat("a", 64), strings.Repeat("b", 64)
-	for _, test := range []struct {
-		steps bool
-		want  []string
-	}{
-		{true, []string{program}},
-		{false, []string{"", program, ""}},
-	} {
-		w, graph := newWorld(t), graphOf("a")
-		graph.Steps = test.steps
-		one := w.connect(&api.Hello{Id: "w1", Slots: 1})
-		w.leader.Submit(w.now, state.Submit{ID: "a", Graph: graph, Code: state.Code{Plugin: plugin, Program: program, Protocol: api.Protocol}}, func([]string, error) {})
-		w.settle()
-		w.finishAll(one)
-		if w.wantSucceeded("a"); !slices.Equal(slices.Compact(one.programs), test.want) {
-			t.Errorf("%+v: the programs are %q", test, one.programs)
-		}
+func TestJobsProgramPerformsItsSteps(t *testing.T) {
+	w, program := newWorld(t), strings.Repeat("b", 64)
+	one := w.connect(&api.Hello{Id: "w1", Slots: 1})
+	code := state.Code{Plugin: strings.Repeat("a", 64), Program: program, Protocol: api.Protocol}
+	w.leader.Submit(w.now, state.Submit{ID: "a", Graph: graphOf("a"), Code: code}, func([]string, error) {})
+	w.settle()
+	w.finishAll(one)
+	if w.wantSucceeded("a"); !slices.Equal(slices.Compact(one.programs), []string{program}) {
+		t.Errorf("the programs are %q", one.programs)
 	}
 }
 

@@ -128,7 +128,7 @@ func (w *world) pass(d time.Duration) {
 
 // graphOf returns a job that reads files, shuffles into two partitions and writes.
 func graphOf(id string) *plan.Graph {
-	return &plan.Graph{Job: id, Steps: true, Nodes: []plan.Node{
+	return &plan.Graph{Job: id, Nodes: []plan.Node{
 		{ID: 0, Kind: plan.Source, Op: "Read", Source: &plan.Input{Patterns: []string{"in"}}},
 		{ID: 1, Kind: plan.Exchange, Op: "Reduce", Inputs: []int{0}, Exchange: &plan.Shuffle{Partitions: 2}},
 		{ID: 2, Kind: plan.Sink, Op: "Write", Inputs: []int{1}, Sink: &plan.Location{Path: "/out"}},

@@ -183,7 +183,6 @@ func TestSnapshotKeepsEverything(t *testing.T) {
 	for name, prepare := range map[string]func(state.Submit) state.Submit{
 		"logged": planned,
 		"planned by another build": func(c state.Submit) state.Submit {
-			c.Graph.PlanVersion = plan.Version
 			return otherBuild.Submit(c).(state.Submit)
 		},
 	} {

@@ -80,7 +80,8 @@ func (s *Scheduler) recall(now time.Time, d *Decision) {
 	}
 }
 
-// takeShort returns the next task if it is short, reads from a store, has no needs and has never failed. Otherwise it returns nil.
+// takeShort returns the next task if it is short, reads from a store, has no needs and has never failed.
+// Otherwise it returns nil.
 func (q *queue) takeShort(now time.Time) *state.Task {
 	t := q.take(now)
 	if t == nil || plan.IsRemote(t.Split) && len(t.Failures)+len(t.CutOff) == 0 && q.needs(t.Stage).IsZero() && q.isShort(t) {

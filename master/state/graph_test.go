@@ -143,7 +143,7 @@ func fittingResult(j *Job, id AttemptID, bytes []int64) plan.Result {
 			continue
 		}
 		for p := lo; p < hi; p++ {
-			r.Parts = append(r.Parts, plan.Part{Sink: out, Partition: p, Name: fmt.Sprintf("%s-%d-%d", id, out, p)})
+			r.Parts = append(r.Parts, plan.Part{Rows: 1, Sink: out, Partition: p, Name: fmt.Sprintf("%s-%d-%d", id, out, p)})
 		}
 	}
 	// Reports come in any order.

@@ -10,7 +10,6 @@ import (
 // TestEmptyPartWithReceiptIsCommitted checks that only empty parts that have staged nothing are left out.
 func TestEmptyPartWithReceiptIsCommitted(t *testing.T) {
 	g, splits := parseGraph(t, "read 3\nwrite 0")
-	g.OmitEmpty = true
 	d := drive(t, g, splits)
 	parts := []plan.Part{{Sink: 1, Rows: 1, Receipt: "full"}, {Sink: 1, Partition: 1, Receipt: "empty"}, {Sink: 1, Partition: 2}}
 	for task := range parts {

@@ -44,7 +44,6 @@ var bans = []ban{
 	{"the leader plans in planlog", "* " + planners, "fletch/internal/plan/planner"},
 	{"masters use internal/plan", "master internal/control api", "fletch/engine/plan$"},
 	{"the state never plans", "master/state master/replica", "fletch/internal/control"},
-	{"the leader plans in planlog", "* -internal/control/planlog -internal/commit/steps -bench", "fletch/internal/plan/planner/current"},
 
 	// Separation of duties.
 	{"masters never see a record", "master internal/control", "github.com/apache/arrow"},
@@ -92,7 +91,7 @@ const (
 		-fletch/internal/coord/outcome -fletch/internal/coord/ratelimit -fletch/internal/diag/outage -fletch/internal/diag/joinrows
 		-fletch/internal/diag/vote`
 
-	planners = `-internal/plan -engine/plan -internal/control/planlog -internal/commit/steps -local -worker/attempt -bench`
+	planners = `-internal/plan -internal/control/planlog -internal/commit/steps -local -worker/attempt -bench`
 
 	tableUsers = jobs + ` -format/iceberg -format/delta -format/internal/table -format/internal/tablesink
 		-cmd/fletch/internal/inspect -test/tables -test/runsim`

@@ -44,7 +44,7 @@ func newContest(seed uint64) (*world, []team) {
 	}
 	for i, owner := range teams {
 		for n := range 2 + i*(3+w.rand.IntN(10)) {
-			d := &graphGenerator{world: w, graph: &plan.Graph{Job: "sim", Steps: true}}
+			d := &graphGenerator{world: w, graph: &plan.Graph{Job: "sim"}}
 			d.add(plan.Node{Kind: plan.Source, Source: &plan.Input{Items: 1}}, true)
 			d.add(plan.Node{Kind: plan.Exchange, Inputs: []int{0}, Exchange: &plan.Shuffle{Partitioning: plan.ByRow, Partitions: 600}}, true)
 			d.add(plan.Node{Kind: plan.Narrow, Inputs: []int{1}, Needs: plan.Needs{Labels: gpu[:n%2]}}, true)

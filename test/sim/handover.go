@@ -86,9 +86,9 @@ func (t *attempt) outlastsHolder() bool {
 	return true
 }
 
-// follow redirects an attempt to the holders in a new list. Programs before version 1.8, which know no steps, can't do that.
+// follow redirects an attempt to the holders in a new list.
 func (t *attempt) follow(p *api.ProducersOrder) {
-	if t.at == len(t.holders) || t.id.Job != p.GetJob() || t.id.Stage != int(p.GetStage()) || !t.job.graph.Steps {
+	if t.at == len(t.holders) || t.id.Job != p.GetJob() || t.id.Stage != int(p.GetStage()) {
 		return
 	}
 	now := map[string]uint32{}

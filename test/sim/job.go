@@ -43,7 +43,7 @@ const mostLost = 50
 
 // newJob makes a random job.
 func newJob(w *world, id string) *job {
-	d := &graphGenerator{world: w, graph: &plan.Graph{Job: "sim", Steps: w.chance(3, 4), RowBytes: w.chance(1, 2)}, poison: w.chance(1, 4), calls: map[int]*callOperator{}, converges: map[int]int{}}
+	d := &graphGenerator{world: w, graph: &plan.Graph{Job: "sim"}, poison: w.chance(1, 4), calls: map[int]*callOperator{}, converges: map[int]int{}}
 	d.draw()
 	j := &job{
 		world: w, id: id, graph: d.graph, salt: w.rand.Uint64(), perItem: 1 + w.rand.IntN(3), bytes: 1 << w.rand.IntN(23),
@@ -53,12 +53,12 @@ func newJob(w *world, id string) *job {
 		d.graph.Checkpoints = &plan.Checkpoints{Dir: id, SaveEvery: 1 + w.rand.IntN(4)}
 	}
 	if w.chance(3, 4) {
-		d.graph.PlanVersion, d.graph.Run = plan.Version, &plan.RunSpec{Lease: plan.DefaultLease}
+		d.graph.Run = &plan.RunSpec{Lease: plan.DefaultLease}
 	}
 	j.settings.MaxLost, j.settings.Priority = mostLost, int(j.salt%5)-2
 	if d.poison {
 		j.settings.MaxFailedRecords = plan.MaxInlineRecords
-		if d.graph.PlanVersion > 0 && j.salt%3 > 0 {
+		if d.graph.Run != nil && j.salt%3 > 0 {
 			j.settings.MaxFailedRecords++ // its attempts stage the IDs
 		}
 	}
@@ -69,7 +69,7 @@ func newJob(w *world, id string) *job {
 		j.cancelAt = w.skewed(time.Second, time.Minute)
 	}
 	j.settings.Partitions = 1 + w.rand.IntN(w.scale.partitions)
-	if j.hotKey = w.chance(1, 2); w.chance(1, 2) && d.graph.PlanVersion > 0 {
+	if j.hotKey = w.chance(1, 2); w.chance(1, 2) {
 		j.settings.Partitions = 0 // they are coalesced
 	}
 	j.answer = solve(j)

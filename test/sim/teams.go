@@ -30,7 +30,7 @@ func (w *world) drawTeams() {
 	for _, j := range w.jobs {
 		j.team = pick(w, teams)
 		for i := range j.graph.Nodes {
-			if n := &j.graph.Nodes[i]; j.graph.PlanVersion > 0 && (n.Kind == plan.Source || n.Kind == plan.Narrow || n.Calls != nil) && w.chance(1, 2) {
+			if n := &j.graph.Nodes[i]; j.graph.Run != nil && (n.Kind == plan.Source || n.Kind == plan.Narrow || n.Calls != nil) && w.chance(1, 2) {
 				n.Needs = plan.Needs{Labels: pick(w, labelSets), MemoryBytes: w.rand.Int64N(3) << 30}
 			}
 		}

@@ -27,7 +27,6 @@ import (
 	"fletch/internal/files/publish"
 	"fletch/internal/plan"
 	"fletch/internal/plan/planner"
-	"fletch/internal/plan/planner/current"
 	"fletch/shuffle"
 	"fletch/worker/attempt"
 )
@@ -50,7 +49,7 @@ func newBench(t *testing.T, job *engine.Job, partitions int) *bench {
 		t.Fatal(err)
 	}
 	b := &bench{t: t, graph: graph, temp: t.TempDir()}
-	rules := current.Rules()
+	rules := planner.DefaultRules()
 	rules.Scale = planner.Scale{} // the tests make their own tasks, for few partitions
 	stages, err := rules.Stages(graph)
 	if err == nil {

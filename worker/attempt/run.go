@@ -348,7 +348,7 @@ func (r *run) commit() (plan.Result, error) {
 	result := plan.Result{Counters: r.task.Counters(), Metrics: r.task.Metrics(), Frequent: r.task.Frequent()}
 	result.Checksums = r.checksums
 	for _, f := range r.task.AllFolded() {
-		// Only the plan of a stage that coalesces partitions uses it.
+		// Only a stage whose partitions are coalesced needs it, and it would lengthen the masters' log.
 		if slices.ContainsFunc(r.job.Stages, func(s plan.Stage) bool { return s.Root == f.Exchange && s.Partitions > 1 && s.Grain != "" }) {
 			result.Folded = append(result.Folded, *f)
 		}

@@ -23,7 +23,6 @@ import (
 	"fletch/internal/files/publish"
 	"fletch/internal/plan"
 	"fletch/internal/plan/planner"
-	"fletch/internal/plan/planner/current"
 )
 
 func TestMain(m *testing.M) {
@@ -284,7 +283,7 @@ func plans(t *testing.T, declare func([]string) (*engine.Job, error), args ...st
 func planned(t *testing.T, graph *plan.Graph, args []string) *work {
 	t.Helper()
 	w := &work{graph: graph, args: args, dir: t.TempDir()}
-	rules := current.Rules()
+	rules := planner.DefaultRules()
 	rules.Scale = planner.Scale{} // the tests make their own tasks, for few partitions
 	stages, err := rules.Stages(w.graph)
 	if err != nil {

@@ -64,7 +64,7 @@ func (x *executor) open(d *description, c *code, l limits) (*job, error) {
 			Program: code.Program().Reordered(d.stages), Graph: plan.Reordered(d.graph, d.stages), Stages: d.stages,
 			Outputs: outputs, SinkID: c.steps.SinkID, Shuffle: store, Memory: memory.NewGoAllocator(),
 			Pool: pool, TempDir: d.Dir, MaxLineBytes: int(d.MaxLineBytes),
-			MaxFailed: int(d.MaxFailedRecords), FewParts: d.graph.OmitEmpty, Limits: x.rates,
+			MaxFailed: int(d.MaxFailedRecords), FewParts: !d.graph.FixedPartitions, Limits: x.rates,
 		},
 	}, nil
 }

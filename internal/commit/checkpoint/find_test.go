@@ -7,7 +7,6 @@ import (
 
 	"fletch/internal/plan"
 	"fletch/internal/plan/planner"
-	"fletch/internal/plan/planner/current"
 )
 
 // checkpointed begins a run with --resume that stores the records of a file in two checkpoints, one after the other. It returns the ID under
@@ -26,9 +25,9 @@ func checkpointed(t *testing.T, dir, job, stamp, firstVersion string) string {
 	must(t, err)
 	g.Earlier, err = s.Find(t.Context(), splits, 0)
 	must(t, err)
-	stages, err := new(current.Rules()).Stages(g)
+	stages, err := planner.DefaultRules().Stages(g)
 	must(t, err)
-	stages, err = new(current.Rules()).Settle(g, stages, plan.Facts{Splits: splits})
+	stages, err = planner.DefaultRules().Settle(g, stages, plan.Facts{Splits: splits})
 	must(t, err)
 	s.Finish(splits, planner.NewReuse(g, stages, "", nil).Volatile)
 	must(t, Begin(t.Context(), g))

@@ -14,7 +14,6 @@ import (
 	"fletch/internal/files/pathname"
 	"fletch/internal/plan"
 	"fletch/internal/plan/planner"
-	"fletch/internal/plan/planner/current"
 )
 
 // List lists the sources that lead to a sink, and looks for what earlier runs have left. partitions is the job's setting. The warnings are
@@ -96,7 +95,7 @@ func unread(g *plan.Graph, stages []plan.Stage, search *checkpoint.Search) plan.
 
 // Stages returns the stages before they are settled. Their roots include the sources that the job reads.
 func (j *Job) Stages() ([]plan.Stage, error) {
-	stages, err := current.For(j.Graph, current.Rules()).Stages(j.Graph)
+	stages, err := planner.DefaultRules().Stages(j.Graph)
 	return stages, fault.WithClass(fault.Permanent, err)
 }
 
@@ -122,7 +121,7 @@ func (j *Job) planNeeded(ctx context.Context, g *plan.Graph, stages []plan.Stage
 			facts.Splits[n.ID] = search.Sizes(n)
 		}
 	}
-	for rules := current.For(g, current.Rules()); ; {
+	for rules := planner.DefaultRules(); ; {
 		if err := j.planRest(ctx, g, stages, facts.Splits); err != nil {
 			return err
 		}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"fletch/internal/plan"
-	"fletch/internal/plan/planner/current"
 	"fletch/master/state"
 )
 
@@ -20,7 +19,7 @@ func (p *Planner) clusterPlan(g *plan.Graph, splits map[int][]plan.Split, settin
 		err = checkBlocks(g, planned, splits)
 	}
 	if err == nil { // the first stages may have too many tasks
-		_, _, err = current.For(g, p.Rules).Next(g, planned.Stages, plan.Facts{Splits: splits})
+		_, _, err = p.Rules.Next(g, planned.Stages, plan.Facts{Splits: splits})
 	}
 	if err != nil {
 		return nil, err

@@ -9,7 +9,6 @@ import (
 	"fletch/internal/diag/joinrows"
 	"fletch/internal/plan"
 	"fletch/internal/plan/planner"
-	"fletch/internal/plan/planner/current"
 	"fletch/master/state"
 )
 
@@ -20,7 +19,7 @@ type Planner struct {
 }
 
 // New returns the planner of this build.
-func New() *Planner { return &Planner{Rules: current.Rules()} }
+func New() *Planner { return &Planner{Rules: *planner.DefaultRules()} }
 
 // ForSlots returns a planner whose plans have enough tasks for so many slots.
 func (p *Planner) ForSlots(slots int) *Planner { return &Planner{p.Rules, slots} }
@@ -29,15 +28,15 @@ func (p *Planner) ForSlots(slots int) *Planner { return &Planner{p.Rules, slots}
 func (p *Planner) Check(g *plan.Graph) error {
 	err := g.Validate()
 	if err == nil {
-		_, err = current.For(g, p.Rules).Stages(g)
+		_, err = p.Rules.Stages(g)
 	}
 	return fault.WithClass(fault.Permanent, err)
 }
 
 // Plan returns the plan of a job whose graph has passed Check, and says what its list step has found.
 func (p *Planner) Plan(g *plan.Graph, splits map[int][]plan.Split, settings state.Settings) (*plan.Plan, error) {
-	facts := plan.Facts{Splits: splits, Partitions: settings.Partitions, Slots: p.slots, OneWayToSinks: !g.MayLookUp()}
-	planned, err := current.For(g, p.Rules).Plan(planner.Job{Graph: g, Facts: facts, Quarantines: settings.MaxFailedRecords > 0})
+	facts := plan.Facts{Splits: splits, Partitions: settings.Partitions, Slots: p.slots}
+	planned, err := p.Rules.Plan(planner.Job{Graph: g, Facts: facts, Quarantines: settings.MaxFailedRecords > 0})
 	return planned, fault.WithClass(fault.Permanent, err)
 }
 
@@ -63,7 +62,7 @@ func (p *Planner) Listed(j *state.Job, listing plan.Listing, at time.Time) state
 func (p *Planner) Next(j *state.Job, at time.Time) state.Command {
 	c, stages, facts := state.Plan{Job: j.ID, FirstAttempts: j.FirstAttempts(), At: at}, j.Plan().Stages, j.Facts()
 	var err error
-	c.Divisions, c.Skip, err = current.For(j.Graph, p.Rules).Next(j.Graph, stages, facts)
+	c.Divisions, c.Skip, err = p.Rules.Next(j.Graph, stages, facts)
 	if err != nil {
 		return abort(j.ID, err, at)
 	}

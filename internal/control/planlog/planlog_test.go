@@ -15,14 +15,13 @@ import (
 	"fletch/master/state"
 )
 
-// submission returns a job of a current program. Each of its sources has these splits.
+// submission returns a job. Each of its sources has these splits.
 func submission(t *testing.T, job string, splits []plan.Split) state.Submit {
 	t.Helper()
 	g, err := plantest.Parse(job)
 	if err != nil {
 		t.Fatal(err)
 	}
-	g.RowBytes, g.PlanVersion = true, plan.Version
 	c := state.Submit{ID: "a", Graph: g, Splits: map[int][]plan.Split{}}
 	for i := range g.Nodes {
 		if g.Nodes[i].Listed() {
@@ -100,17 +99,6 @@ joined | shuffle range with bounds | write out`
 			if have := run(t, c, planners...); !reflect.DeepEqual(have, want) {
 				t.Errorf("with other leaders the job has run as\n%s\nnot as\n%s", Explain(have), Explain(want))
 			}
-		}
-	}
-}
-
-// TestRulesByProgram submits a job of 40 MiB to a build that wants four partitions.
-func TestRulesByProgram(t *testing.T) {
-	for version, want := range map[uint32]int{0: 8, plan.Version: 4, plan.Version + 1: 4} {
-		c := submission(t, "read a | shuffle hash | write out", files(4, 10<<20))
-		c.Graph.PlanVersion = version
-		if j := apply(t, state.New(), otherBuild().Submit(c)); j.Stages[1].Partitions != want || (j.RulesID == "") != (version == 0) {
-			t.Errorf("plans of version %d: %d partitions by the rules %q, want %d", version, j.Stages[1].Partitions, j.RulesID, want)
 		}
 	}
 }

@@ -96,7 +96,7 @@ func Select(ctx context.Context, in *plan.Input, op string, filter *ConsumedFilt
 
 // Split makes the splits of a source of a job.
 func (s Selection) Split(ctx context.Context, in *plan.Input, g *plan.Graph) ([]plan.Split, plan.Found, error) {
-	sliced := g.SplitBytes == 0 && g.PlanVersion > 0 // the planner may cut them further
+	sliced := g.SplitBytes == 0 // the planner may cut them further
 	files, found := s.Files, s.Found
 	found.Files = len(files)
 	for i := range files {

@@ -32,7 +32,7 @@ func coalescedShares(s *plan.Spec, stages []plan.Spec, bytes []int64, f *plan.Fa
 		taskBytes = min(taskBytes, stripeBytes)
 	}
 	tasks := max(int64(rule.Tasks), plan.CeilDiv(total, taskBytes))
-	if wave := int64(rule.Tasks); rule.Exact && wave > 0 {
+	if wave := int64(rule.Tasks); wave > 0 { // so that the slots don't wait for one last task
 		tasks = plan.CeilDiv(tasks, wave) * wave
 	}
 	return isolate(tasksOfRuns(runs, bytes, tasks, rule), hot)
@@ -57,7 +57,7 @@ func tasksOfRuns(runs []plan.Share, bytes []int64, n int64, rule *plan.TaskRule)
 		sizes[i] = plan.Sum(bytes[r.Lo:r.Hi])
 	}
 	const manyRuns = 4 // for each task; then one more matters little
-	if filled := countFilled(sizes); !rule.Exact || filled < manyRuns*int(n) {
+	if filled := countFilled(sizes); filled < manyRuns*int(n) {
 		n = int64(evenly(filled, int(n)))
 	}
 	tasks := equalSums(sizes, int(n), rule.GroupPartitions)

@@ -29,12 +29,9 @@ func (r *Rules) Plan(j Job) (*plan.Plan, error) {
 	return r.describe(j, stages, sc.taskRules), nil
 }
 
-// Describe returns the plan with the stages that Settle has returned. The rules must have no Scale.
-func (r *Rules) Describe(j Job, stages []plan.Stage) *plan.Plan { return r.describe(j, stages, nil) }
-
-// describe is Describe with the task rules that Rules.Scale gives some stages.
+// describe returns the plan with the stages that Settle has returned, and the task rules that Rules.Scale gives some.
 func (r *Rules) describe(j Job, stages []plan.Stage, scaled map[int]plan.TaskRule) *plan.Plan {
-	p := &plan.Plan{Stages: make([]plan.Spec, len(stages)), RulesID: r.ID}
+	p := &plan.Plan{Stages: make([]plan.Spec, len(stages)), RulesID: r.ID()}
 	for i := range stages {
 		p.Stages[i] = r.specOf(j, &stages[i])
 		if rule, ok := scaled[i]; ok {
@@ -62,7 +59,7 @@ func (r *Rules) specOf(j Job, stage *plan.Stage) plan.Spec {
 		s.Writes = append(s.Writes, outputKind(&g.Nodes[out]))
 	}
 	// Whoever asks for a number of partitions gets as many parts.
-	s.OmitEmpty = g.OmitEmpty && j.Facts.Partitions == 0 && all(s.Inputs, func(x int) bool { return g.Nodes[x].Exchange.Partitions == 0 })
+	s.OmitEmpty = j.Facts.Partitions == 0 && all(s.Inputs, func(x int) bool { return g.Nodes[x].Exchange.Partitions == 0 })
 	if len(s.If) > 0 {
 		s.Lookup = r.Lookup
 	}

@@ -32,7 +32,7 @@ func drawAround(t *rapid.T, chains int) *plan.Graph {
 
 // drawMultiJoins draws a graph with multi-way joins between the other nodes. Most of its sources may be read again.
 func drawMultiJoins(t *rapid.T) *plan.Graph {
-	d := &drawer{graph: &plan.Graph{Job: "random", PlanVersion: plan.Version}, sides: rapid.IntRange(0, 3).Draw(t, "sides") == 3}
+	d := &drawer{graph: &plan.Graph{Job: "random"}, sides: rapid.IntRange(0, 3).Draw(t, "sides") == 3}
 	d.usable = append(d.usable, d.source())
 	for range rapid.IntRange(1, 3).Draw(t, "joins") {
 		for range rapid.IntRange(0, 8).Draw(t, "nodes") {

@@ -17,9 +17,6 @@ type FewParts struct {
 	Compression int64
 }
 
-// exactVersion is the version of plans from which all masters know plan.TaskRule.Exact and FewRuns.
-const exactVersion = 2
-
 // partGrain returns the division of a root whose slices or runs show in an output. The stages are those that share
 // this division, and w is their work.
 func (sc *scaler) partGrain(stages []*plan.Stage, w work) plan.Grain {
@@ -63,8 +60,8 @@ func uncompressed(sink *plan.Location) bool {
 	return !slices.Contains([]string{".parquet", ".gz", ".zst"}, path.Ext(sink.Suffix))
 }
 
-// needsAllParts reports whether a stage is exempt from FewParts. It is if it is likely to be slow, or if the pieces
-// that version 1.9 has stored depend on its division.
+// needsAllParts reports whether a stage is exempt from FewParts. It is if it is likely to be slow, or if the layout
+// of stored pieces depends on its division.
 func (sc *scaler) needsAllParts(s *plan.Stage) bool {
 	return s.Seals || slices.ContainsFunc(s.Nodes[1:], func(id int) bool {
 		return sc.beforePieces[id] || isSlow(&sc.Graph.Nodes[id])

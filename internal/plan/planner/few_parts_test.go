@@ -14,7 +14,6 @@ func TestFewPartsWithEmptyPartitions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g.PlanVersion = plan.Version
 	facts := plan.Facts{Splits: map[int][]plan.Split{0: oneFile(100 << 20)}, Slots: 64}
 	p, err := scaled.Plan(Job{Graph: g, Facts: facts})
 	if err != nil {
@@ -32,13 +31,12 @@ func TestFewPartsWithEmptyPartitions(t *testing.T) {
 	}
 }
 
-// A leader of 1.9 may divide a later pass, and drops what it does not know of the rule. Quarantined records are found by their task, and
-// requests are numbered by it, so that must not change the tasks.
-func TestPassesNeedNoNewRule(t *testing.T) {
+// Quarantined records are found by their task, and requests are numbered by it.
+func TestPassesHaveOneRule(t *testing.T) {
 	const twoPasses = "a = read in | shuffle hash\nb = a | shuffle combine\na | Map with b | write out\na | shuffle hash 4 | write answers"
 	const shuffle, requests = 1, 5 // nodes
 	for _, c := range []struct{ quarantines, calls bool }{{}, {quarantines: true}, {calls: true}} {
-		j := jobOf(t, twoPasses, plan.Version)
+		j := jobOf(t, twoPasses)
 		j.Quarantines = c.quarantines
 		if c.calls {
 			j.Graph.Nodes[requests].Calls = &plan.Calls{Concurrency: 16}
@@ -51,11 +49,8 @@ func TestPassesNeedNoNewRule(t *testing.T) {
 		if len(passes) != 2 {
 			t.Fatalf("%+v: the shuffle is read in %d passes", c, len(passes))
 		}
-		mustAgree := c.quarantines || c.calls
-		for _, s := range passes {
-			if s.Rule.Exact == mustAgree || (s.Rule.FewRuns == 0) != mustAgree {
-				t.Errorf("%+v: pass %d has the rule %+v", c, s.Pass, s.Rule)
-			}
+		if first, second := passes[0].Rule, passes[1].Rule; first != second {
+			t.Errorf("%+v: the passes have the rules %+v and %+v", c, first, second)
 		}
 	}
 }

@@ -18,7 +18,7 @@ import (
 // and then its keys in lower case. The word WHERE is a condition, and LENIENT one such as !=. Each input must share a key with an earlier one.
 func multiJoinJob(t *testing.T, text string) Job {
 	t.Helper()
-	j := Job{Graph: &plan.Graph{Job: "test", PlanVersion: plan.Version}, Facts: plan.Facts{Splits: map[int][]plan.Split{}, Slots: 2}}
+	j := Job{Graph: &plan.Graph{Job: "test"}, Facts: plan.Facts{Splits: map[int][]plan.Split{}, Slots: 2}}
 	add := func(n plan.Node, inputs ...int) int {
 		n.ID, n.Site, n.Inputs = len(j.Graph.Nodes), "job.go:1", inputs
 		j.Graph.Nodes = append(j.Graph.Nodes, n)
@@ -67,9 +67,6 @@ func multiJoinJob(t *testing.T, text string) Job {
 func TestJoinOrders(t *testing.T) {
 	datadriven.RunTest(t, "testdata/join_orders", func(t *testing.T, d *datadriven.TestData) string {
 		j := multiJoinJob(t, d.Input)
-		if d.HasArg("old-masters") {
-			j.Graph.PlanVersion = 1
-		}
 		p, err := scaled.Plan(j)
 		if err != nil {
 			t.Fatal(err)
@@ -194,16 +191,14 @@ func withCheckpoints(j Job) Job {
 func TestFiltersPauseOnlyWhereNoOutputShowsIt(t *testing.T) {
 	const joined = "a = read large | shuffle keep\nb = items 10 8 | shuffle keep\ninner a b | "
 	for _, c := range []struct {
-		end     string
-		version uint32
-		want    bool
+		end  string
+		want bool
 	}{
-		{"shuffle combine | write out", plan.Version, true},
-		{"shuffle combine | write out", 1, false},
-		{"write out", plan.Version, false},
-		{"shuffle combine | checkpoint x | write out", plan.Version, false},
+		{"shuffle combine | write out", true},
+		{"write out", false},
+		{"shuffle combine | checkpoint x | write out", false},
 	} {
-		p, err := scaled.Plan(withCheckpoints(jobOf(t, joined+c.end, c.version)))
+		p, err := scaled.Plan(withCheckpoints(jobOf(t, joined+c.end)))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -235,11 +230,10 @@ inner first c | shuffle combine | %s`
 		"runs the job's code":   {change: func(j *Job) { j.Graph.Nodes[0].Role = 0 }},
 		"without a version":     {change: func(j *Job) { j.Facts.Splits[0][1].Files[0].Stamp += plan.UnknownVersion }},
 		"with a quarantine":     {change: func(j *Job) { j.Quarantines = true }},
-		"with masters of 1.9":   {change: func(j *Job) { j.Graph.PlanVersion = 1 }},
 		"from standard input":   {change: func(j *Job) { j.Graph.Nodes[0].Source.Patterns = []string{"-"} }},
 		"with a function later": {graph: strings.Replace(twoHops, "c = edges", "c = edges | Map", 1), repeats: true},
 	} {
-		j := withCheckpoints(jobOf(t, fmt.Sprintf(cmp.Or(c.graph, twoHops), c.after, cmp.Or(c.end, "write out")), plan.Version))
+		j := withCheckpoints(jobOf(t, fmt.Sprintf(cmp.Or(c.graph, twoHops), c.after, cmp.Or(c.end, "write out"))))
 		j.Graph.Nodes[0].Role = plan.RolePlainScan
 		for _, split := range j.Facts.Splits[0] {
 			split.Files[0].Stamp = "1"

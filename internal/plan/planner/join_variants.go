@@ -123,6 +123,6 @@ func (sc *scaler) markJoins(stages []plan.Stage) {
 			}
 		}
 		filters := s.KeyFilters()
-		s.PausesFilters = sc.Graph.PlanVersion >= plan.JoinsVersion && len(filters) > 0 && all(filters, isHidden)
+		s.PausesFilters = len(filters) > 0 && all(filters, isHidden)
 	}
 }

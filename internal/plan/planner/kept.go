@@ -44,7 +44,7 @@ func (r *Rules) settleKept(g *plan.Graph, stages []plan.Stage, sc *scaler) error
 	return nil
 }
 
-// keeps is plan.Node.Keeps, which the rules of version 1.8 don't know.
+// keeps reports whether a node is planned as an exchange that keeps its order. Without a Scale it is an ordinary one.
 func (sc *scaler) keeps(node int) bool { return sc.scales() && sc.Graph.Nodes[node].Keeps() }
 
 // ordinals returns the number of splits, slices or partitions that a stage reads.

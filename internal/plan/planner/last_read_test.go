@@ -26,7 +26,6 @@ func TestLastRead(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		g.RowBytes = true
 		stages, err := rules.Stages(g)
 		if err != nil {
 			t.Fatal(err)

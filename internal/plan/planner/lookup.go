@@ -15,7 +15,7 @@ import (
 //
 // The choice shows in the output if a sink takes the result: the shuffle variant writes a part for each partition, and the lookup variant
 // one for each task that reads the large input. So the choice must be the same in every run. It depends on the rows of the small input, and
-// in a join that is divided as in version 1.8 also on the number of blocks that it consists of: see sameBlocks.
+// in a join that Scale does not refine also on the number of blocks that it consists of: see sameBlocks.
 
 // usualLimit stands for the size up to which the rules let an input be looked up, or filter another one.
 const usualLimit = 0
@@ -24,7 +24,7 @@ const usualLimit = 0
 // can be looked up by the next.
 func (r *Rules) addVariants(g *plan.Graph, stages []plan.Stage, sc *scaler) []plan.Stage {
 	f, facts := r.newVariantBuilder(g, stages, sc), &sc.Facts
-	f.noLookupToSinks = facts.Partitions > 0 || facts.OneWayToSinks
+	f.noLookupToSinks = facts.Partitions > 0
 	if g.Filters() {
 		f.sizes = r.estimates(g, facts)
 	}
@@ -105,7 +105,7 @@ func (vb *variantBuilder) exhausted() bool {
 // reverse plans a join so that the input with more source bytes is written first, and reports whether it did. That input must be estimated
 // to be the smaller one, and the plan must gain from it. Usual is the other input, 0 or 1.
 func (vb *variantBuilder) reverse(join *plan.Node, usual int) bool {
-	// Programs before version 1.8 set no Filtered, and keep their plans. An input with tiny sources is almost sure to be looked up.
+	// An input with tiny sources is almost sure to be looked up.
 	if len(join.Filtered) == 0 || slices.Contains(join.Lookup, usual) && vb.upstream[join.Inputs[usual]] <= vb.rules.Lookup.Bytes {
 		return false
 	}

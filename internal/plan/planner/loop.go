@@ -19,14 +19,10 @@ func (vb *variantBuilder) repeatsInvariant(join *plan.Node, before []*linkedStag
 	return vb.heads[join.ID] != 0 && slices.ContainsFunc(before, func(p *linkedStage) bool { return plan.HeadAmong(vb.heads, p.reads) == 0 })
 }
 
-// loopsVersion is the version of plans from which programs keep the table of a constant input over the rounds, and
-// a combiner over the runs of a join or of a loop's state.
-const loopsVersion = 2
-
-// reshapesLoop reports whether a node of a loop may have other stages and runs than in version 1.9. Before a checkpoint
-// it may not, because those are part of the checkpoint's layout.
+// reshapesLoop reports whether a node of a loop gets the stages and runs that suit a loop. Before a checkpoint it does
+// not, because those are part of the layout of stored checkpoints.
 func (sc *scaler) reshapesLoop(node int) bool {
-	return sc.Graph.PlanVersion >= loopsVersion && sc.refines(node) && !sc.beforeCheckpoint[node]
+	return sc.refines(node) && !sc.beforeCheckpoint[node]
 }
 
 // addLoopLookup adds the lookup variant of a join in a loop, and reports whether it did. Estimates say little there,
@@ -68,9 +64,6 @@ const loopTaskBytes = 512 << 20
 // messages along the edges of a graph, so each task sees most keys, and its combiner writes them all. The runs stay.
 func (sc *scaler) lengthenLoopTasks(stages []plan.Stage) {
 	g := sc.Graph
-	if g.PlanVersion < loopsVersion {
-		return
-	}
 	combines := func(out int) bool { return g.Nodes[out].Exchange.Combine }
 	for id, rule := range sc.taskRules {
 		s := &stages[id]

@@ -2,8 +2,8 @@ package planner
 
 import (
 	"fmt"
-	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"fletch/internal/plan"
@@ -11,13 +11,12 @@ import (
 )
 
 // jobOf returns a job for two slots, whose first node reads 40 MiB.
-func jobOf(t *testing.T, text string, version uint32) Job {
+func jobOf(t *testing.T, text string) Job {
 	t.Helper()
 	g, err := plantest.Parse(text)
 	if err != nil {
 		t.Fatal(err)
 	}
-	g.PlanVersion = version
 	return Job{Graph: g, Facts: plan.Facts{Splits: map[int][]plan.Split{0: oneFile(40 << 20)}, Slots: 2}}
 }
 
@@ -35,15 +34,13 @@ last | `
 
 func TestRoundOfPageRank(t *testing.T) {
 	for _, c := range []struct {
-		version uint32
-		bytes   int64    // of each exchange
-		want    []string // the stages of a round: root, outputs and tasks
+		bytes int64    // of each exchange
+		want  []string // the stages of a round: root, outputs and tasks
 	}{
-		{plan.Version, 3 << 20, []string{"2 [6] 2", "6 [8] 1", "2 [10 11] 5"}},
-		{plan.Version, 60 << 20, []string{"2 [4] 4", "5 [6] 2", "6 [8] 1", "2 [7] 32", "9 [10 11] 4"}},
-		{1, 3 << 20, []string{"2 [4 7] 13", "5 [6] 4", "6 [8] 1", "9 [10 11] 4"}},
+		{3 << 20, []string{"2 [6] 2", "6 [8] 1", "2 [10 11] 5"}},
+		{60 << 20, []string{"2 [4] 4", "5 [6] 2", "6 [8] 1", "2 [7] 32", "9 [10 11] 4"}},
 	} {
-		p, tasks, err := runAll(&scaled, jobOf(t, pageRank+"write out", c.version), model{bytes: c.bytes, keys: 100})
+		p, tasks, err := runAll(&scaled, jobOf(t, pageRank+"write out"), model{bytes: c.bytes, keys: 100})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -54,7 +51,7 @@ func TestRoundOfPageRank(t *testing.T) {
 			}
 		}
 		if !slices.Equal(got, c.want) {
-			t.Errorf("version %d, %d bytes: %#v", c.version, c.bytes, got)
+			t.Errorf("%d bytes: %#v", c.bytes, got)
 		}
 	}
 }
@@ -70,23 +67,23 @@ new = inner a b | shuffle combine
 last = new | next
 new | done
 last | write out`
-	for _, text := range []string{kMeans, pageRank + "checkpoint x | write out"} {
-		stagesOf := func(version uint32) []plan.Stage {
-			j := jobOf(t, text, version)
-			stages, err := scaled.Stages(j.Graph)
-			if err == nil {
-				stages, err = scaled.Settle(j.Graph, stages, j.Facts)
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-			for i := range stages {
-				stages[i].PausesFilters = false // it is set only where no output can tell
-			}
-			return stages
+	for _, c := range []struct{ job, want string }{ // the root, outputs and partitions of each stage
+		{kMeans, "0[4][128] 1[2][128] 2[3 7][1 128] 4[6][128] 4[9][128] 8[9][128] 9[10 11][128 1] 10[12][0]"},
+		{
+			pageRank + "checkpoint x | write out",
+			"0[1 3][128 128] 1[2][128] 2[4 7][128 128] 5[6][128] 6[8][128] 9[10 11][128 1] 10[12][128] 12[][] 12[13][0]",
+		},
+	} {
+		p, err := scaled.Plan(withCheckpoints(jobOf(t, c.job)))
+		if err != nil {
+			t.Fatal(err)
 		}
-		if got, want := stagesOf(plan.Version), stagesOf(1); !reflect.DeepEqual(got, want) {
-			t.Errorf("%s:\n%+v, want\n%+v", text, got, want)
+		var got []string
+		for _, s := range p.Stages {
+			got = append(got, fmt.Sprintf("%d%v%v", s.Root, s.Outputs, s.OutputPartitions))
+		}
+		if got := strings.Join(got, " "); got != c.want {
+			t.Errorf("%s:\n%s, want\n%s", c.job, got, c.want)
 		}
 	}
 }

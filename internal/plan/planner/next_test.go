@@ -25,7 +25,7 @@ func TestNextCoversEverythingOnce(t *testing.T) {
 		if stages, err = rules.Settle(g, stages, facts); err != nil {
 			t.Fatal(err)
 		}
-		if err := rules.Describe(Job{Graph: g, Facts: facts}, stages).Check(g); err != nil {
+		if err := rules.describe(Job{Graph: g, Facts: facts}, stages, nil).Check(g); err != nil {
 			t.Fatal(err)
 		}
 		facts.Tasks, facts.Complete = make([]int, len(stages)), make([]bool, len(stages))

@@ -110,12 +110,3 @@ func afterPreviousPass(g *plan.Graph, stages []plan.Stage, s *plan.Stage) []bool
 	}
 	return written
 }
-
-// beforeStoredPasses reports for each node whether it leads to a complete checkpoint that was computed without spare
-// exchanges: by version 1.10, or in a job that quarantined records. Other stages before it would outdate it.
-func (r *Rules) beforeStoredPasses(j Job, stages []plan.Stage) []bool {
-	g := j.Graph
-	j.Graph = g.WithoutSpares()
-	stored := r.storedAsPlanned(j, stages)
-	return leadsTo(g, func(n *plan.Node) bool { return slices.Contains(stored, n.ID) })
-}

@@ -178,7 +178,7 @@ func show(t plan.Task) string {
 
 // next returns the tasks that Rules.Next decides for settled stages.
 func next(g *plan.Graph, stages []plan.Stage, facts plan.Facts) ([]plan.Task, []int, error) {
-	p := rules.Describe(Job{Graph: g, Facts: facts}, stages)
+	p := rules.describe(Job{Graph: g, Facts: facts}, stages, nil)
 	divisions, skip, err := rules.Next(g, p.Stages, facts)
 	if err != nil {
 		return nil, nil, err
@@ -188,5 +188,5 @@ func next(g *plan.Graph, stages []plan.Stage, facts plan.Facts) ([]plan.Task, []
 }
 
 func explain(g *plan.Graph, stages []plan.Stage, facts plan.Facts) string {
-	return Explain(g, rules.Describe(Job{Graph: g, Facts: facts}, stages), facts)
+	return Explain(g, rules.describe(Job{Graph: g, Facts: facts}, stages, nil), facts)
 }

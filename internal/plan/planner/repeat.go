@@ -31,10 +31,10 @@ func (vb *variantBuilder) repeatScans(exchange int) {
 	}
 }
 
-// mayRepeat reports whether a node is a scan that yields the same records when it is repeated. Before a checkpoint the stages must stay
-// those of version 1.9, which are part of its layout. A record that a scan rejects would be quarantined twice.
+// mayRepeat reports whether a node is a scan that yields the same records when it is repeated. Before a checkpoint no
+// stage is added, because the stages are part of its layout. A record that a scan rejects would be quarantined twice.
 func (sc *scaler) mayRepeat(node int) bool {
-	if sc.Quarantines || sc.Graph.PlanVersion < plan.JoinsVersion || !sc.refines(node) || sc.beforeCheckpoint[node] {
+	if sc.Quarantines || !sc.refines(node) || sc.beforeCheckpoint[node] {
 		return false
 	}
 	return isVersionedScan(&sc.Graph.Nodes[node], &sc.Facts)

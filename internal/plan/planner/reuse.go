@@ -227,7 +227,8 @@ func (r *Reuse) conflict(c int, read []int, n *needs) string {
 }
 
 // covers reports whether restoring the quarantine of one used checkpoint also restores that of another, b. Of two equal ones, the first covers
-// the second. The result is false if a checkpoint after b is computed, whose seal takes the quarantine from b's stage, and by the rules of 1.8.
+// the second. The result is false if a checkpoint after b is computed, whose seal takes the quarantine from b's stage,
+// and if b has no grain.
 func (r *Reuse) covers(a, b int, n *needs) bool {
 	outer, inner := r.Used[a].Quarantine, r.Used[b].Quarantine
 	if len(outer) < len(inner) || len(outer) == len(inner) && a >= b {
@@ -279,7 +280,7 @@ func (r *Reuse) Volatile(checkpoint int) string {
 }
 
 // storesAnswers reports whether a stage passes records through a program, and writes nothing but a checkpoint. The program may answer differently
-// in another run, but each piece has the answers to its own input, so pieces of two runs fit together. Version 1.8 does not know that.
+// in another run, but each piece has the answers to its own input, so pieces of two runs fit together.
 func (r *Reuse) storesAnswers(s *plan.Stage, checkpoint int) bool {
 	answers := false
 	for _, id := range s.Nodes[1:] {

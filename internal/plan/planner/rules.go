@@ -1,13 +1,16 @@
 package planner
 
-import "fletch/internal/plan"
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+
+	"fletch/internal/plan"
+)
 
 // Rules are the numbers by which the planner decides. None depends on the cores. Sizes and counts
-// must be positive, unless they are upper limits. The zero value of a new field must select the earlier behaviour.
+// must be positive, unless they are upper limits.
 type Rules struct {
-	// ID tells these rules from others in the layout of checkpoints: see Reuse.Layout. It is empty for those of version 1.8.
-	ID string
-
 	// PartitionBytes is the estimated input per partition, and RangeBytes the same for partitions that are ranges.
 	PartitionBytes, RangeBytes int64
 	// WantedPartitions is how many partitions a smaller input makes, if each has at least MinPartitionBytes.
@@ -50,4 +53,22 @@ type Rules struct {
 	MaxFused    int // nodes of all stages together, plus the side inputs that outputs need
 	MaxExamined int // stages, summed over all outputs, plus their parents
 	MaxTasks    int
+}
+
+// unnamedRules is the hash of the rules whose checkpoints are stored without an ID.
+const unnamedRules = "242f96225725863e"
+
+// ID identifies the rules that can affect which task gets a record. It is part of the layout of checkpoints, so a job
+// that resumes under other rules computes them again: see Reuse.Layout.
+func (r *Rules) ID() string {
+	placement := *r
+	placement.SkewBytes, placement.SkewTimes = 0, 0
+	placement.MaxTasks = 0
+	placement.ConnectorPatience = 0
+	placement.Scale = Scale{} // its effects are in plan.Stage.Grain
+	sum := sha256.Sum256(fmt.Appendf(nil, "%v", placement))
+	if id := hex.EncodeToString(sum[:8]); id != unnamedRules {
+		return id
+	}
+	return ""
 }

@@ -1,10 +1,14 @@
 package planner
 
-// scaled are the rules of package current, which imports this one. So the external test package has to provide them. Rules are the same without
-// their Scale.
-var scaled, rules Rules
+import "testing"
 
-func UseRules(r Rules) {
-	scaled, rules = r, r
-	rules.Scale = Scale{}
+// scaled are the default rules, and rules are the same without their Scale.
+var scaled, rules = *DefaultRules(), *DefaultRules().unscaled()
+
+// If this fails, stored checkpoints are computed again. A new field changes the hash too: update unnamedRules if the
+// field's default value divides records as before.
+func TestDefaultRulesHaveNoID(t *testing.T) {
+	if id := DefaultRules().ID(); id != "" {
+		t.Errorf("the default rules have the ID %s", id)
+	}
 }

@@ -17,7 +17,8 @@ import (
 //     for large ones. An example is a source whose records are counted by key.
 //   - Something can: each makes a part, or the order of the records depends on the partitions. Then their number follows only from sizes, and the
 //     slots decide which runs share a task.
-//   - The division is that of version 1.8, because users have stored what depends on it: a Sample, or a complete checkpoint.
+//   - The stage is not refined, because users have stored what depends on its division: a Sample, or a complete
+//     checkpoint that was computed without a Scale.
 type Scale struct {
 	// Parts is the division of the second case, by the size of the input.
 	Parts plan.Grain
@@ -45,7 +46,7 @@ type scaler struct {
 	rules    *Rules
 	upstream []int64 // see upstreamBytes
 	tasks    int     // that keep the slots busy
-	refined  []bool  // by node: it is not divided as in version 1.8; nil if none is
+	refined  []bool  // by node: the Scale applies to it; nil if there is no Scale
 	shown    []bool  // by node: the order in which records leave it can show in an output
 	// beforePieces says by node whether it leads to a checkpoint or a loop.
 	beforePieces []bool
@@ -56,7 +57,7 @@ type scaler struct {
 	taskRules  map[int]plan.TaskRule // by stage, unless Rules.taskRule applies; divide sets it
 }
 
-// newScaler returns the scaler of a job. Stored are the checkpoints that must be divided as in version 1.8.
+// newScaler returns the scaler of a job. Stored are the checkpoints that must not be refined.
 func (r *Rules) newScaler(j Job, upstream []int64, stored []int) *scaler {
 	sc := &scaler{Job: j, rules: r, upstream: upstream, tasks: r.Scale.TasksPerSlot * cmp.Or(j.Facts.Slots, r.Scale.AssumedSlots)}
 	if j.Facts.Slots == 1 { // there is nothing to balance
@@ -135,9 +136,6 @@ func (sc *scaler) divide(stages []plan.Stage) {
 		case plan.GroupedPartitions:
 			rule, s.Grain = sc.coalesce(base, stages, s, w, sc.partGrain(sharing, w))
 		}
-		if again[s.Root] && (sc.Quarantines || sc.Graph.HasCalls()) { // a leader of 1.9, which drops these, may divide the later pass
-			rule.Exact, rule.FewRuns = false, 0
-		}
 		if s.Grain = cmp.Or(s.Grain, "whole"); rule.Kind != 0 {
 			sc.taskRules[i] = rule
 		}
@@ -188,7 +186,6 @@ func (sc *scaler) coalesce(
 		return base, ""
 	}
 	rule := plan.TaskRule{Kind: plan.CoalescedPartitions, Tasks: sc.tasks, GroupBytes: r.PartitionBytes, GroupPartitions: r.MaxParts, Runs: parts}
-	rule.Exact = g.PlanVersion >= exactVersion
 	if root := &g.Nodes[s.Root]; root.Kind == plan.Join && !w.checkpoints { // a piece is that of whole partitions
 		rule.Striped, rule.StripeBytes = [2]bool{slices.Contains(root.Lookup, 1), slices.Contains(root.Lookup, 0)}, scale.StripeBytes
 	}
@@ -196,7 +193,7 @@ func (sc *scaler) coalesce(
 		rule.Runs = plan.Grain{Count: sc.tasks, MinBytes: least, MaxBytes: scale.Inner.MaxBytes}
 		return rule, "any runs"
 	}
-	if parts != scale.Parts && g.PlanVersion >= exactVersion {
+	if parts != scale.Parts {
 		rule.FewRuns = parts.Count
 	}
 	copies := scale.Folding.Copies

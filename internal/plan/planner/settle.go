@@ -2,14 +2,13 @@ package planner
 
 import (
 	"fmt"
-	"slices"
 
 	"fletch/internal/plan"
 )
 
 // Settle finalises the stages that Stages returned. It chooses the orders of multi-way joins (see Stage.JoinTree) and how sorts get their samples (see Shuffle.Optional), sets the numbers of
 // partitions, adds the lookup variants and key filters of joins (see Stage.If and KeyFilter), and marks the stages whose output depends on
-// order. That renumbers the stages. It uses only the first four facts, which are fixed at submission.
+// order. That renumbers the stages. It uses only the first three facts, which are fixed at submission.
 func (r *Rules) Settle(g *plan.Graph, stages []plan.Stage, facts plan.Facts) ([]plan.Stage, error) {
 	stages, _, err := r.settle(Job{Graph: g, Facts: facts}, stages)
 	return stages, err
@@ -52,33 +51,4 @@ func (r *Rules) settle(j Job, stages []plan.Stage) ([]plan.Stage, *scaler, error
 	markLoops(g, stages)
 	sc.lengthenLoopTasks(stages)
 	return stages, sc, nil
-}
-
-// storedUnscaled returns the complete checkpoints that were computed without Rules.Scale, as by version 1.8.
-func (r *Rules) storedUnscaled(j Job, stages []plan.Stage) []int {
-	if r.Scale == (Scale{}) {
-		return nil
-	}
-	unscaled := *r
-	unscaled.Scale = Scale{}
-	return unscaled.storedAsPlanned(j, stages)
-}
-
-// storedAsPlanned returns the complete checkpoints that have the layout that the rules give them.
-func (r *Rules) storedAsPlanned(j Job, stages []plan.Stage) (checkpoints []int) {
-	g := j.Graph
-	if g.Earlier == nil || !slices.ContainsFunc(g.Earlier.Stored, func(s plan.Stored) bool { return s.Seal != nil }) {
-		return nil
-	}
-	stages, _, err := r.settle(j, stages)
-	if err != nil { // so no run has had that plan
-		return nil
-	}
-	reuse := NewReuse(g, stages, r.ID, nil)
-	for i := range stages {
-		if c := stages[i].Root; stages[i].Seals && g.StoredOf(c) != nil && g.StoredOf(c).Seal != nil && g.StoredOf(c).Seal.Layout == reuse.Layout(c) {
-			checkpoints = append(checkpoints, c)
-		}
-	}
-	return checkpoints
 }

@@ -11,8 +11,6 @@ import (
 //
 //   - A sort into one partition needs no bounds, and so no sample. If functions may make much of a small input, that is decided when they have run.
 //   - If the input is small, or the sample would be a large part of it, the input is kept, and the sample and the ranges both read it from there.
-//
-// Masters before version 1.8 don't know Shuffle.Optional, and run the plan of Stages.
 
 // settleSorts returns the graph with its sorts connected in the way that suits their inputs, and its stages.
 func (r *Rules) settleSorts(g *plan.Graph, stages []plan.Stage, sc *scaler) (*plan.Graph, []plan.Stage, error) {
@@ -50,7 +48,7 @@ func (sc *scaler) skipSmallSamples(stages []plan.Stage) {
 	g, kept := sc.Graph, map[int]int{} // by the root of such a stage
 	for id := range g.Nodes {
 		s := plan.SortAt(g, id)
-		if s != nil && g.OmitEmpty && sc.adapts(s.Ranges, g.Nodes[s.Ranges].Exchange) && slices.ContainsFunc(stages, func(s plan.Stage) bool { return s.Root == id }) {
+		if s != nil && sc.adapts(s.Ranges, g.Nodes[s.Ranges].Exchange) && slices.ContainsFunc(stages, func(s plan.Stage) bool { return s.Root == id }) {
 			kept[id], kept[s.Sample] = id, id
 		}
 	}

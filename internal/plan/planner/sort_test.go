@@ -23,11 +23,12 @@ func sortGraph(mapped bool) *plan.Graph {
 	if mapped {
 		in = add(plan.Node{Kind: plan.Narrow, Op: "Map", Inputs: []int{in}})
 	}
-	add(plan.Node{Kind: plan.Exchange, Op: "keep", Inputs: []int{in}, Exchange: &plan.Shuffle{Partitioning: plan.ByRange, Optional: true}})
+	keep := add(plan.Node{Kind: plan.Exchange, Op: "keep", Inputs: []int{in}, Exchange: &plan.Shuffle{Partitioning: plan.ByRange, Optional: true}})
 	sample := add(plan.Node{Kind: plan.Exchange, Op: "sample", Inputs: []int{in}, Exchange: &plan.Shuffle{Partitioning: plan.ByNothing, Thin: true}})
 	bounds := add(plan.Node{Kind: plan.Exchange, Op: "bounds", Inputs: []int{sample}, Exchange: &plan.Shuffle{Partitioning: plan.ByNothing}})
 	sorted := add(plan.Node{Kind: plan.Exchange, Op: "Sort", Inputs: []int{in}, Sides: []int{bounds}, Exchange: &plan.Shuffle{Partitioning: plan.ByRange}})
 	add(plan.Node{Kind: plan.Sink, Op: "Write", Inputs: []int{sorted}, Sink: &plan.Location{Path: "out"}})
+	g.Nodes[keep].Sort = &plan.Sort{Sample: sample, Bounds: bounds, Ranges: sorted}
 	return g
 }
 
@@ -38,10 +39,10 @@ func TestSettleSorts(t *testing.T) {
 		sampled = "Read Map sample | sample bounds | Read Map Sort | Sort Write"
 	)
 	for _, c := range []struct {
-		name                             string
-		bytes                            int64
-		compressed, plain, older, scaled bool
-		want                             string
+		name                      string
+		bytes                     int64
+		compressed, plain, scaled bool
+		want                      string
 	}{
 		{name: "one partition", bytes: 4 << 20, want: direct},
 		{name: "small", bytes: 64 << 20, want: kept},
@@ -52,18 +53,11 @@ func TestSettleSorts(t *testing.T) {
 		{name: "compressed, by today's rules", bytes: 1 << 40, compressed: true, scaled: true, want: kept},
 		{name: "only decompressed", bytes: 1 << 30, compressed: true, plain: true, scaled: true, want: strings.ReplaceAll(kept, " Map", "")},
 		{name: "large, by today's rules", bytes: 1 << 30, scaled: true, want: sampled},
-		{name: "older master", bytes: 4 << 20, older: true, want: sampled},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			g, facts := sortGraph(!c.plain), plan.Facts{Splits: map[int][]plan.Split{}}
 			for range 8 {
 				facts.Splits[0] = append(facts.Splits[0], plan.Split{Bytes: c.bytes / 8, Files: []plan.FileRange{{Length: c.bytes / 8, Whole: c.compressed}}})
-			}
-			if c.older {
-				g.Nodes[2] = g.Nodes[2].WithoutOptional()
-			}
-			if err := plan.Diff(g, sortGraph(!c.plain)); err != nil {
-				t.Error(err)
 			}
 			r := rules
 			if c.scaled {
@@ -90,9 +84,6 @@ func TestSettleSorts(t *testing.T) {
 			if strings.Join(got, " | ") != c.want {
 				t.Errorf("stages %q, want %q", got, c.want)
 			}
-			if c.older {
-				return
-			}
 			if !reflect.DeepEqual(g, sortGraph(!c.plain)) {
 				t.Error("Settle has changed the graph")
 			}
@@ -103,20 +94,17 @@ func TestSettleSorts(t *testing.T) {
 	}
 }
 
-// TestSortNamesItsExchanges has another node between those of a sort. Only a graph that describes the sort gets the plan without a sample.
+// TestSortNamesItsExchanges has another node between those of a sort. Its plan needs no sample all the same.
 func TestSortNamesItsExchanges(t *testing.T) {
 	g, err := plantest.Parse("in = items 1 1\nin | shuffle range\nin | Map\nbounds = in | shuffle one sample | shuffle one\nin | shuffle range with bounds | write out")
 	if err != nil {
 		t.Fatal(err)
 	}
 	g.Nodes[1].Exchange.Optional, g.Nodes[1].Sort = true, &plan.Sort{Sample: 3, Bounds: 4, Ranges: 5}
-	for version, want := range map[uint32]int{0: 4, plan.Version: 2} {
-		g.PlanVersion = version
-		if p, err := rules.Plan(Job{Graph: g}); err != nil || len(p.Stages) != want {
-			t.Errorf("version %d: %+v, %v, want %d stages", version, p, err, want)
-		}
+	if p, err := rules.Plan(Job{Graph: g}); err != nil || len(p.Stages) != 2 {
+		t.Errorf("%+v, %v, want 2 stages", p, err)
 	}
-	g.PlanVersion, g.Nodes[1].Sort.Ranges = plan.Version, 9
+	g.Nodes[1].Sort.Ranges = 9
 	if err := g.Validate(); err == nil || !strings.Contains(err.Error(), "not those of a sort") {
 		t.Errorf("a sort with a missing exchange: %v", err)
 	}

@@ -6,8 +6,8 @@ import (
 	"fletch/internal/plan"
 )
 
-// refinedNodes reports for each node whether its records may be divided otherwise than in version 1.8. They may not if they lead to a Sample, which
-// chooses records by their positions, or to one of the stored checkpoints.
+// refinedNodes reports for each node whether Rules.Scale applies to it. It does not if the node leads to a Sample,
+// which chooses records by their positions, or to one of the stored checkpoints.
 func refinedNodes(g *plan.Graph, stored []int) []bool {
 	refined := leadsTo(g, func(n *plan.Node) bool {
 		return n.Role == plan.RoleSample || slices.Contains(stored, n.ID)

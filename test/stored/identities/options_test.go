@@ -38,7 +38,7 @@ func describeSource[T, O any](t *testing.T, read func(*engine.Job, string, ...O)
 		t.Fatal(err)
 	}
 	n := &graph.Nodes[0]
-	return fmt.Appendf(nil, "%s %q %s %s", n.Op, n.Options, graph.Fingerprint(), marshal(t, n.Source))
+	return fmt.Appendf(nil, "%s %q %s", n.Op, n.Options, marshal(t, n.Source))
 }
 
 // describeSources describes a source without options, with each of them, and with all.

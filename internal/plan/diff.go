@@ -1,30 +1,18 @@
 package plan
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"slices"
 )
 
-// Fingerprint identifies what a graph does. Two builds of one job with the same arguments have the same fingerprint. Paths and call sites
-// do not count: a client resolves relative paths, and an executor may have been compiled elsewhere. Neither do Node.Given, Node.Filtered,
-// Node.Options, Node.Reduces, Shuffle.Optional, and what Connector.Bare leaves out, which masters may drop.
-func (g *Graph) Fingerprint() string {
-	bare := Graph{Job: g.Job, Nodes: make([]Node, len(g.Nodes))}
-	for i := range g.Nodes {
-		bare.Nodes[i] = g.Nodes[i].bare()
-	}
-	sum := sha256.Sum256([]byte(text(bare)))
-	return hex.EncodeToString(sum[:])
-}
-
-// bare returns the node without its paths and the Input fields Found, Cut, Multiline, Where and TablesAsFiles. The number of paths stays.
-// Older masters don't know the last ones.
+// bare returns the node without what may differ between two builds of a job: its paths, which a client resolves, and
+// what only the submitter's build decides, such as how files are listed. The number of paths stays.
 func (n *Node) bare() Node {
-	b := n.WithoutOptional()
-	b.Site, b.Given, b.Filtered, b.Reduces, b.Connector = "", nil, nil, 0, b.Connector.Bare()
+	b := *n
+	if c := b.Connector; c != nil {
+		b.Connector = &Connector{Name: c.Name, Concurrency: c.Concurrency}
+	}
 	if b.Source != nil {
 		in := *b.Source
 		in.Patterns, in.Found, in.Cut, in.Multiline, in.Where = make([]string, len(in.Patterns)), nil, CutText, false, nil

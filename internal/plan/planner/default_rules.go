@@ -1,19 +1,11 @@
-// Package current has the rules by which this build plans new jobs. Their results are logged, so they may change with every build: see
-// docs/format/plan.md.
-package current
+package planner
 
-import (
-	"crypto/sha256"
-	"encoding/hex"
-	"fmt"
+import "fletch/internal/plan"
 
-	"fletch/internal/plan"
-	"fletch/internal/plan/planner"
-)
-
-// Rules returns the rules of this build.
-func Rules() planner.Rules {
-	return planner.Rules{
+// DefaultRules returns the rules of this build. Masters log their results, so they may change with every build: see
+// Rules.ID for the effect on checkpoints.
+func DefaultRules() *Rules {
+	return &Rules{
 		// The table or sort of one partition fits an attempt's share of memory, and the fixed costs of a partition don't matter.
 		PartitionBytes: 32 << 20,
 		// A range is sorted, which takes all its records and a list of them at once. If memory holds it, it need not be spilled.
@@ -52,12 +44,12 @@ func Rules() planner.Rules {
 		MaxReduction: 64,
 		TinyBytes:    4 << 10,
 
-		Scale: planner.Scale{
+		Scale: Scale{
 			// Twice as many parts as a large machine has cores, so that it does not wait for a few last ones. Smaller files cost their readers more
 			// than they gain. Larger inputs have enough parts for hundreds of workers.
 			Parts: plan.Grain{SingleBytes: 4 << 20, Count: 128, MinBytes: 2 << 20, MaxBytes: 16 << 20},
 			// A run of a compressed result then has at most PartitionBytes.
-			Few: planner.FewParts{Count: 16, Bytes: 128 << 20, Compression: 4},
+			Few: FewParts{Count: 16, Bytes: 128 << 20, Compression: 4},
 			// Such runs cost less than files, so some megabytes are worth several tasks.
 			Inner:       plan.Grain{Count: 16, MinBytes: 256 << 10, MaxBytes: 2 << 20},
 			InnerCopies: 16,
@@ -73,48 +65,12 @@ func Rules() planner.Rules {
 			MaxBlocks:    1 << 20,
 		},
 
-		// Package api refuses messages with more stages or tasks, so masters of earlier builds would stop at them.
+		// Package api refuses messages with more stages or tasks.
 		MaxStages: 10_000,
 		MaxTasks:  1_000_000,
 		// A node downstream of a union of many roots is in one stage for each root. For each output that needs side inputs, cutting looks
 		// at all stages on which these depend.
 		MaxFused:    1_000_000,
 		MaxExamined: 10_000_000,
-	}
-}
-
-// For returns the rules for a job: those of a build, if the job's program can run what they plan.
-//
-// Programs before version 1.9 keep the rules of 1.8. They ignore Rules.ID when they name the pieces of a checkpoint, so they would mix
-// pieces that other rules have divided differently.
-func For(g *plan.Graph, build planner.Rules) *planner.Rules {
-	old := rulesWithoutID()
-	if g.PlanVersion == 0 {
-		return old
-	}
-	if own := placement(build); own != placement(*old) {
-		sum := sha256.Sum256(fmt.Appendf(nil, "%+v", own))
-		build.ID = hex.EncodeToString(sum[:8])
-	}
-	return &build
-}
-
-// placement returns the rules without those that their ID need not cover.
-func placement(r planner.Rules) planner.Rules {
-	r.SkewBytes, r.SkewTimes, r.MaxTasks, r.ConnectorPatience = 0, 0, 0, 0
-	r.Scale = planner.Scale{} // its effects are in plan.Stage.Grain
-	return r
-}
-
-func rulesWithoutID() *planner.Rules {
-	return &planner.Rules{
-		PartitionBytes: 32 << 20, RangeBytes: 16 << 20, WantedPartitions: 8, MinPartitionBytes: 4 << 20, MaxAutoPartitions: 1024, AnswerPartitions: 16,
-		GroupBytes: 4 << 20, MaxGroupBytes: 128 << 20, MaxParts: 128, ConnectorPatience: 3, SkewBytes: 32 << 20, SkewTimes: 4,
-		Sampling:        plan.Sampling{Runs: 8, RunBytes: 256 << 10, WholeBytes: 4 << 20},
-		AlwaysKeptBytes: 64 << 20, MaxKeptBytes: 1 << 30, KeptShare: 4,
-		Lookup:          plan.LookupLimits{Bytes: 16 << 20, Blocks: 4096},
-		Filter:          plan.LookupLimits{Bytes: 128 << 20, Blocks: 65_536},
-		MaxLookupStages: 16, MaxLookups: 200, MaxReduction: 64, TinyBytes: 4 << 10,
-		MaxStages: 10_000, MaxFused: 1_000_000, MaxExamined: 10_000_000, MaxTasks: 1_000_000,
 	}
 }

@@ -19,7 +19,7 @@ func TestDiffNamesFirstOperator(t *testing.T) {
 		}, ""},
 		{"what was found", func(g *plan.Graph) { g.Nodes[0].Source.Found = &plan.Found{Files: 1} }, ""},
 		{"how files are cut", func(g *plan.Graph) { g.Nodes[0].Source.Cut = plan.CutBlocks }, ""},
-		{"what masters may drop", func(g *plan.Graph) { g.Nodes[1].Reduces, g.Nodes[1].Filtered = 1, []int{0} }, ""},
+		{"what only the planner reads", func(g *plan.Graph) { g.Nodes[1].Reduces, g.Nodes[1].Filtered = 1, []int{0} }, ""},
 		{"job", func(g *plan.Graph) { g.Job = "other" }, "the job is named other, it was submitted as test"},
 		{"operator", func(g *plan.Graph) { g.Nodes[1].Op = "Filter" }, "operator 1 is Filter (jobs/job.go:1), it was submitted as Map (jobs/job.go:1): another operator"},
 		{"type", func(g *plan.Graph) { g.Nodes[1].Type = "int64" }, "type int64 instead of string"},
@@ -36,9 +36,6 @@ func TestDiffNamesFirstOperator(t *testing.T) {
 			want, have := twoSinks(t), twoSinks(t)
 			test.change(have)
 			err := plan.Diff(want, have)
-			if (err == nil) != (want.Fingerprint() == have.Fingerprint()) {
-				t.Errorf("Diff() = %v, but the fingerprints are %s and %s", err, want.Fingerprint(), have.Fingerprint())
-			}
 			if text := fmt.Sprint(err); err == nil && test.want != "" || err != nil && (test.want == "" || !strings.Contains(text, test.want)) {
 				t.Errorf("Diff() = %v, want %q in it", err, test.want)
 			}
