@@ -147,7 +147,12 @@ func fill(t *rapid.T, v reflect.Value, name string) {
 		for i := range rapid.IntRange(1, 3).Draw(t, name) {
 			item := reflect.New(v.Type().Elem()).Elem()
 			fill(t, item, name)
-			v.SetMapIndex(reflect.ValueOf(fmt.Sprint(name, i)), item)
+			key := reflect.ValueOf(fmt.Sprint(name, i))
+			if v.Type().Key().Kind() == reflect.Struct {
+				key = reflect.New(v.Type().Key()).Elem()
+				fill(t, key, name)
+			}
+			v.SetMapIndex(key, item)
 		}
 	case reflect.String:
 		v.SetString(rapid.StringN(1, 10, -1).Draw(t, name))
@@ -178,8 +183,6 @@ func mend(v any) {
 		v.OtherOutputs = nil
 	case *plan.Stage:
 		v.OutputPartitions = slices.Repeat(v.OutputPartitions[:1], len(v.Outputs))
-	case *report.Job:
-		v.Warnings = slices.Compact(slices.Sorted(slices.Values(v.Warnings)))
 	case *plan.Task:
 		v.Hi += v.Lo + 2
 		v.Coalesced = &plan.Coalesced{Cuts: []int{v.Lo + 1, v.Lo + 2}, Stripe: plan.Stripe{Input: 1, Number: 2, Of: 3}}

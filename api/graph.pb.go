@@ -3754,6 +3754,7 @@ type Result struct {
 	Step          *StepResult            `protobuf:"bytes,7,opt,name=step,proto3" json:"step,omitempty"` // only of a step
 	Folded        []*Folded              `protobuf:"bytes,8,rep,name=folded,proto3" json:"folded,omitempty"`
 	Checksums     []*Checksum            `protobuf:"bytes,9,rep,name=checksums,proto3" json:"checksums,omitempty"`
+	Tallies       []*Tally               `protobuf:"bytes,10,rep,name=tallies,proto3" json:"tallies,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3851,6 +3852,106 @@ func (x *Result) GetChecksums() []*Checksum {
 	return nil
 }
 
+func (x *Result) GetTallies() []*Tally {
+	if x != nil {
+		return x.Tallies
+	}
+	return nil
+}
+
+// Tally is a tally.Key with its count.
+type Tally struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          uint32                 `protobuf:"varint,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Stage         int32                  `protobuf:"varint,2,opt,name=stage,proto3" json:"stage,omitempty"`
+	Node          int32                  `protobuf:"varint,3,opt,name=node,proto3" json:"node,omitempty"`
+	By            int32                  `protobuf:"varint,4,opt,name=by,proto3" json:"by,omitempty"`
+	Topics        string                 `protobuf:"bytes,5,opt,name=topics,proto3" json:"topics,omitempty"`
+	Text          string                 `protobuf:"bytes,6,opt,name=text,proto3" json:"text,omitempty"`
+	Count         int64                  `protobuf:"varint,7,opt,name=count,proto3" json:"count,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Tally) Reset() {
+	*x = Tally{}
+	mi := &file_fletch_v1_graph_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Tally) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Tally) ProtoMessage() {}
+
+func (x *Tally) ProtoReflect() protoreflect.Message {
+	mi := &file_fletch_v1_graph_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Tally.ProtoReflect.Descriptor instead.
+func (*Tally) Descriptor() ([]byte, []int) {
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *Tally) GetKind() uint32 {
+	if x != nil {
+		return x.Kind
+	}
+	return 0
+}
+
+func (x *Tally) GetStage() int32 {
+	if x != nil {
+		return x.Stage
+	}
+	return 0
+}
+
+func (x *Tally) GetNode() int32 {
+	if x != nil {
+		return x.Node
+	}
+	return 0
+}
+
+func (x *Tally) GetBy() int32 {
+	if x != nil {
+		return x.By
+	}
+	return 0
+}
+
+func (x *Tally) GetTopics() string {
+	if x != nil {
+		return x.Topics
+	}
+	return ""
+}
+
+func (x *Tally) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *Tally) GetCount() int64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
 // Checksum is a plan.Summed.
 type Checksum struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3864,7 +3965,7 @@ type Checksum struct {
 
 func (x *Checksum) Reset() {
 	*x = Checksum{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[39]
+	mi := &file_fletch_v1_graph_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3876,7 +3977,7 @@ func (x *Checksum) String() string {
 func (*Checksum) ProtoMessage() {}
 
 func (x *Checksum) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[39]
+	mi := &file_fletch_v1_graph_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3889,7 +3990,7 @@ func (x *Checksum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checksum.ProtoReflect.Descriptor instead.
 func (*Checksum) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{39}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Checksum) GetNode() int32 {
@@ -3932,7 +4033,7 @@ type Folded struct {
 
 func (x *Folded) Reset() {
 	*x = Folded{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[40]
+	mi := &file_fletch_v1_graph_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3944,7 +4045,7 @@ func (x *Folded) String() string {
 func (*Folded) ProtoMessage() {}
 
 func (x *Folded) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[40]
+	mi := &file_fletch_v1_graph_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3957,7 +4058,7 @@ func (x *Folded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Folded.ProtoReflect.Descriptor instead.
 func (*Folded) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{40}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Folded) GetExchange() int32 {
@@ -3999,7 +4100,7 @@ type Frequent struct {
 
 func (x *Frequent) Reset() {
 	*x = Frequent{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[41]
+	mi := &file_fletch_v1_graph_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4011,7 +4112,7 @@ func (x *Frequent) String() string {
 func (*Frequent) ProtoMessage() {}
 
 func (x *Frequent) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[41]
+	mi := &file_fletch_v1_graph_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4024,7 +4125,7 @@ func (x *Frequent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frequent.ProtoReflect.Descriptor instead.
 func (*Frequent) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{41}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Frequent) GetExchange() int32 {
@@ -4061,7 +4162,7 @@ type Quarantine struct {
 
 func (x *Quarantine) Reset() {
 	*x = Quarantine{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[42]
+	mi := &file_fletch_v1_graph_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4073,7 +4174,7 @@ func (x *Quarantine) String() string {
 func (*Quarantine) ProtoMessage() {}
 
 func (x *Quarantine) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[42]
+	mi := &file_fletch_v1_graph_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4086,7 +4187,7 @@ func (x *Quarantine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quarantine.ProtoReflect.Descriptor instead.
 func (*Quarantine) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{42}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Quarantine) GetRecords() []byte {
@@ -4138,7 +4239,7 @@ type LostInput struct {
 
 func (x *LostInput) Reset() {
 	*x = LostInput{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[43]
+	mi := &file_fletch_v1_graph_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4150,7 +4251,7 @@ func (x *LostInput) String() string {
 func (*LostInput) ProtoMessage() {}
 
 func (x *LostInput) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[43]
+	mi := &file_fletch_v1_graph_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4163,7 +4264,7 @@ func (x *LostInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostInput.ProtoReflect.Descriptor instead.
 func (*LostInput) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{43}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *LostInput) GetFiles() int64 {
@@ -4588,7 +4689,7 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\x05bytes\x18\x05 \x01(\x03R\x05bytes\x12\x16\n" +
 	"\x06crc32c\x18\x06 \x01(\aR\x06crc32c\x12\x14\n" +
 	"\x05files\x18\a \x01(\x05R\x05files\x12\x18\n" +
-	"\areceipt\x18\b \x01(\fR\areceipt\"\xfe\x03\n" +
+	"\areceipt\x18\b \x01(\fR\areceipt\"\xaa\x04\n" +
 	"\x06Result\x124\n" +
 	"\bshuffles\x18\x01 \x03(\v2\x18.fletch.v1.ShuffleOutputR\bshuffles\x12%\n" +
 	"\x05parts\x18\x02 \x03(\v2\x0f.fletch.v1.PartR\x05parts\x12;\n" +
@@ -4600,10 +4701,20 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\bfrequent\x18\x06 \x03(\v2\x13.fletch.v1.FrequentR\bfrequent\x12)\n" +
 	"\x04step\x18\a \x01(\v2\x15.fletch.v1.StepResultR\x04step\x12)\n" +
 	"\x06folded\x18\b \x03(\v2\x11.fletch.v1.FoldedR\x06folded\x121\n" +
-	"\tchecksums\x18\t \x03(\v2\x13.fletch.v1.ChecksumR\tchecksums\x1a;\n" +
+	"\tchecksums\x18\t \x03(\v2\x13.fletch.v1.ChecksumR\tchecksums\x12*\n" +
+	"\atallies\x18\n" +
+	" \x03(\v2\x10.fletch.v1.TallyR\atallies\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"Z\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x97\x01\n" +
+	"\x05Tally\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x14\n" +
+	"\x05stage\x18\x02 \x01(\x05R\x05stage\x12\x12\n" +
+	"\x04node\x18\x03 \x01(\x05R\x04node\x12\x0e\n" +
+	"\x02by\x18\x04 \x01(\x05R\x02by\x12\x16\n" +
+	"\x06topics\x18\x05 \x01(\tR\x06topics\x12\x12\n" +
+	"\x04text\x18\x06 \x01(\tR\x04text\x12\x14\n" +
+	"\x05count\x18\a \x01(\x03R\x05count\"Z\n" +
 	"\bChecksum\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12\x12\n" +
 	"\x04fork\x18\x02 \x01(\bR\x04fork\x12\x10\n" +
@@ -4649,7 +4760,7 @@ func file_fletch_v1_graph_proto_rawDescGZIP() []byte {
 }
 
 var file_fletch_v1_graph_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_fletch_v1_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
+var file_fletch_v1_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
 var file_fletch_v1_graph_proto_goTypes = []any{
 	(Step_Kind)(0),            // 0: fletch.v1.Step.Kind
 	(StepResult_Published)(0), // 1: fletch.v1.StepResult.Published
@@ -4692,12 +4803,13 @@ var file_fletch_v1_graph_proto_goTypes = []any{
 	(*ShuffleOutput)(nil),     // 38: fletch.v1.ShuffleOutput
 	(*Part)(nil),              // 39: fletch.v1.Part
 	(*Result)(nil),            // 40: fletch.v1.Result
-	(*Checksum)(nil),          // 41: fletch.v1.Checksum
-	(*Folded)(nil),            // 42: fletch.v1.Folded
-	(*Frequent)(nil),          // 43: fletch.v1.Frequent
-	(*Quarantine)(nil),        // 44: fletch.v1.Quarantine
-	(*LostInput)(nil),         // 45: fletch.v1.LostInput
-	nil,                       // 46: fletch.v1.Result.CountersEntry
+	(*Tally)(nil),             // 41: fletch.v1.Tally
+	(*Checksum)(nil),          // 42: fletch.v1.Checksum
+	(*Folded)(nil),            // 43: fletch.v1.Folded
+	(*Frequent)(nil),          // 44: fletch.v1.Frequent
+	(*Quarantine)(nil),        // 45: fletch.v1.Quarantine
+	(*LostInput)(nil),         // 46: fletch.v1.LostInput
+	nil,                       // 47: fletch.v1.Result.CountersEntry
 }
 var file_fletch_v1_graph_proto_depIdxs = []int32{
 	12, // 0: fletch.v1.Graph.nodes:type_name -> fletch.v1.Node
@@ -4711,7 +4823,7 @@ var file_fletch_v1_graph_proto_depIdxs = []int32{
 	9,  // 8: fletch.v1.Stored.seal:type_name -> fletch.v1.Seal
 	39, // 9: fletch.v1.Seal.pieces:type_name -> fletch.v1.Part
 	39, // 10: fletch.v1.Seal.quarantine:type_name -> fletch.v1.Part
-	41, // 11: fletch.v1.Seal.checksums:type_name -> fletch.v1.Checksum
+	42, // 11: fletch.v1.Seal.checksums:type_name -> fletch.v1.Checksum
 	17, // 12: fletch.v1.Node.source:type_name -> fletch.v1.Input
 	19, // 13: fletch.v1.Node.exchange:type_name -> fletch.v1.Shuffle
 	20, // 14: fletch.v1.Node.sink:type_name -> fletch.v1.Location
@@ -4733,7 +4845,7 @@ var file_fletch_v1_graph_proto_depIdxs = []int32{
 	30, // 30: fletch.v1.Task.coalesced:type_name -> fletch.v1.Coalesced
 	39, // 31: fletch.v1.Orders.pieces:type_name -> fletch.v1.Part
 	39, // 32: fletch.v1.Orders.quarantine:type_name -> fletch.v1.Part
-	41, // 33: fletch.v1.Orders.checksums:type_name -> fletch.v1.Checksum
+	42, // 33: fletch.v1.Orders.checksums:type_name -> fletch.v1.Checksum
 	39, // 34: fletch.v1.Orders.skip:type_name -> fletch.v1.Part
 	0,  // 35: fletch.v1.Step.kind:type_name -> fletch.v1.Step.Kind
 	39, // 36: fletch.v1.Step.parts:type_name -> fletch.v1.Part
@@ -4748,21 +4860,22 @@ var file_fletch_v1_graph_proto_depIdxs = []int32{
 	37, // 45: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
 	38, // 46: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
 	39, // 47: fletch.v1.Result.parts:type_name -> fletch.v1.Part
-	46, // 48: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
+	47, // 48: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
 	36, // 49: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
-	44, // 50: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
-	43, // 51: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
+	45, // 50: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
+	44, // 51: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
 	33, // 52: fletch.v1.Result.step:type_name -> fletch.v1.StepResult
-	42, // 53: fletch.v1.Result.folded:type_name -> fletch.v1.Folded
-	41, // 54: fletch.v1.Result.checksums:type_name -> fletch.v1.Checksum
-	39, // 55: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
-	39, // 56: fletch.v1.Quarantine.ids:type_name -> fletch.v1.Part
-	45, // 57: fletch.v1.Quarantine.lost:type_name -> fletch.v1.LostInput
-	58, // [58:58] is the sub-list for method output_type
-	58, // [58:58] is the sub-list for method input_type
-	58, // [58:58] is the sub-list for extension type_name
-	58, // [58:58] is the sub-list for extension extendee
-	0,  // [0:58] is the sub-list for field type_name
+	43, // 53: fletch.v1.Result.folded:type_name -> fletch.v1.Folded
+	42, // 54: fletch.v1.Result.checksums:type_name -> fletch.v1.Checksum
+	41, // 55: fletch.v1.Result.tallies:type_name -> fletch.v1.Tally
+	39, // 56: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
+	39, // 57: fletch.v1.Quarantine.ids:type_name -> fletch.v1.Part
+	46, // 58: fletch.v1.Quarantine.lost:type_name -> fletch.v1.LostInput
+	59, // [59:59] is the sub-list for method output_type
+	59, // [59:59] is the sub-list for method input_type
+	59, // [59:59] is the sub-list for extension type_name
+	59, // [59:59] is the sub-list for extension extendee
+	0,  // [0:59] is the sub-list for field type_name
 }
 
 func init() { file_fletch_v1_graph_proto_init() }
@@ -4776,7 +4889,7 @@ func file_fletch_v1_graph_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fletch_v1_graph_proto_rawDesc), len(file_fletch_v1_graph_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   45,
+			NumMessages:   46,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -3120,6 +3120,7 @@ type SnapshotRecord_Job struct {
 	FinishedUnixNanos  int64                   `protobuf:"varint,12,opt,name=finished_unix_nanos,json=finishedUnixNanos,proto3" json:"finished_unix_nanos,omitempty"`
 	// Of an ended job:
 	Counters map[string]int64         `protobuf:"bytes,13,rep,name=counters,proto3" json:"counters,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	Tallies  []*Tally                 `protobuf:"bytes,42,rep,name=tallies,proto3" json:"tallies,omitempty"`
 	Outputs  []*SnapshotRecord_Output `protobuf:"bytes,14,rep,name=outputs,proto3" json:"outputs,omitempty"`
 	// Of any job:
 	Events      []*SnapshotRecord_Event       `protobuf:"bytes,15,rep,name=events,proto3" json:"events,omitempty"`
@@ -3261,6 +3262,13 @@ func (x *SnapshotRecord_Job) GetFinishedUnixNanos() int64 {
 func (x *SnapshotRecord_Job) GetCounters() map[string]int64 {
 	if x != nil {
 		return x.Counters
+	}
+	return nil
+}
+
+func (x *SnapshotRecord_Job) GetTallies() []*Tally {
+	if x != nil {
+		return x.Tallies
 	}
 	return nil
 }
@@ -3501,6 +3509,7 @@ type SnapshotRecord_LoopState struct {
 	Bytes         []int64                  `protobuf:"varint,5,rep,packed,name=bytes,proto3" json:"bytes,omitempty"`
 	Pieces        []*Part                  `protobuf:"bytes,6,rep,name=pieces,proto3" json:"pieces,omitempty"`
 	Counters      map[string]int64         `protobuf:"bytes,7,rep,name=counters,proto3" json:"counters,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	Tallies       []*Tally                 `protobuf:"bytes,8,rep,name=tallies,proto3" json:"tallies,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3580,6 +3589,13 @@ func (x *SnapshotRecord_LoopState) GetPieces() []*Part {
 func (x *SnapshotRecord_LoopState) GetCounters() map[string]int64 {
 	if x != nil {
 		return x.Counters
+	}
+	return nil
+}
+
+func (x *SnapshotRecord_LoopState) GetTallies() []*Tally {
+	if x != nil {
+		return x.Tallies
 	}
 	return nil
 }
@@ -4557,7 +4573,7 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x18\n" +
 	"\amembers\x18\x03 \x01(\fR\amembers\x12#\n" +
-	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xe3%\n" +
+	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xbb&\n" +
 	"\x0eSnapshotRecord\x124\n" +
 	"\x04head\x18\x01 \x01(\v2\x1e.fletch.v1.SnapshotRecord.HeadH\x00R\x04head\x12:\n" +
 	"\x06worker\x18\x02 \x01(\v2 .fletch.v1.SnapshotRecord.WorkerH\x00R\x06worker\x127\n" +
@@ -4584,7 +4600,7 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
 	"\x06action\x18\x02 \x01(\tR\x06action\x12\x18\n" +
 	"\asubject\x18\x03 \x01(\tR\asubject\x12\"\n" +
-	"\rat_unix_nanos\x18\x04 \x01(\x03R\vatUnixNanos\x1a\xc7\t\n" +
+	"\rat_unix_nanos\x18\x04 \x01(\x03R\vatUnixNanos\x1a\xf3\t\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12&\n" +
 	"\x05graph\x18\x02 \x01(\v2\x10.fletch.v1.GraphR\x05graph\x129\n" +
@@ -4599,7 +4615,8 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	" \x01(\x03R\x12submittedUnixNanos\x12,\n" +
 	"\x12started_unix_nanos\x18\v \x01(\x03R\x10startedUnixNanos\x12.\n" +
 	"\x13finished_unix_nanos\x18\f \x01(\x03R\x11finishedUnixNanos\x12G\n" +
-	"\bcounters\x18\r \x03(\v2+.fletch.v1.SnapshotRecord.Job.CountersEntryR\bcounters\x12:\n" +
+	"\bcounters\x18\r \x03(\v2+.fletch.v1.SnapshotRecord.Job.CountersEntryR\bcounters\x12*\n" +
+	"\atallies\x18* \x03(\v2\x10.fletch.v1.TallyR\atallies\x12:\n" +
 	"\aoutputs\x18\x0e \x03(\v2 .fletch.v1.SnapshotRecord.OutputR\aoutputs\x127\n" +
 	"\x06events\x18\x0f \x03(\v2\x1f.fletch.v1.SnapshotRecord.EventR\x06events\x12G\n" +
 	"\vquarantined\x18\x10 \x03(\v2%.fletch.v1.SnapshotRecord.QuarantinedR\vquarantined\x12\x18\n" +
@@ -4630,7 +4647,7 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\trollbacks\x18\x06 \x01(\x05R\trollbacks\x12\x17\n" +
 	"\acut_off\x18\a \x03(\tR\x06cutOff\x12<\n" +
 	"\awritten\x18\b \x03(\v2\".fletch.v1.SnapshotRecord.ExchangeR\awritten\x12\x1c\n" +
-	"\tconverged\x18\t \x01(\bR\tconverged\x1a\xf6\x02\n" +
+	"\tconverged\x18\t \x01(\bR\tconverged\x1a\xa2\x03\n" +
 	"\tLoopState\x12\x14\n" +
 	"\x05round\x18\x01 \x01(\x05R\x05round\x12\x12\n" +
 	"\x04turn\x18\x02 \x01(\x05R\x04turn\x128\n" +
@@ -4638,7 +4655,8 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\aholders\x18\x04 \x03(\v2 .fletch.v1.SnapshotRecord.HolderR\aholders\x12\x14\n" +
 	"\x05bytes\x18\x05 \x03(\x03R\x05bytes\x12'\n" +
 	"\x06pieces\x18\x06 \x03(\v2\x0f.fletch.v1.PartR\x06pieces\x12M\n" +
-	"\bcounters\x18\a \x03(\v21.fletch.v1.SnapshotRecord.LoopState.CountersEntryR\bcounters\x1a;\n" +
+	"\bcounters\x18\a \x03(\v21.fletch.v1.SnapshotRecord.LoopState.CountersEntryR\bcounters\x12*\n" +
+	"\atallies\x18\b \x03(\v2\x10.fletch.v1.TallyR\atallies\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1an\n" +
@@ -4801,14 +4819,15 @@ var file_fletch_v1_replica_proto_goTypes = []any{
 	(*Result)(nil),                     // 56: fletch.v1.Result
 	(*Split)(nil),                      // 57: fletch.v1.Split
 	(*CallCounts)(nil),                 // 58: fletch.v1.CallCounts
-	(*Part)(nil),                       // 59: fletch.v1.Part
-	(*Quarantine)(nil),                 // 60: fletch.v1.Quarantine
-	(*Stage)(nil),                      // 61: fletch.v1.Stage
-	(*Metrics)(nil),                    // 62: fletch.v1.Metrics
-	(*Skew)(nil),                       // 63: fletch.v1.Skew
-	(*StageSpec)(nil),                  // 64: fletch.v1.StageSpec
-	(*Task)(nil),                       // 65: fletch.v1.Task
-	(*Checksum)(nil),                   // 66: fletch.v1.Checksum
+	(*Tally)(nil),                      // 59: fletch.v1.Tally
+	(*Part)(nil),                       // 60: fletch.v1.Part
+	(*Quarantine)(nil),                 // 61: fletch.v1.Quarantine
+	(*Stage)(nil),                      // 62: fletch.v1.Stage
+	(*Metrics)(nil),                    // 63: fletch.v1.Metrics
+	(*Skew)(nil),                       // 64: fletch.v1.Skew
+	(*StageSpec)(nil),                  // 65: fletch.v1.StageSpec
+	(*Task)(nil),                       // 66: fletch.v1.Task
+	(*Checksum)(nil),                   // 67: fletch.v1.Checksum
 }
 var file_fletch_v1_replica_proto_depIdxs = []int32{
 	2,  // 0: fletch.v1.LogEntry.commands:type_name -> fletch.v1.LogCommand
@@ -4875,39 +4894,41 @@ var file_fletch_v1_replica_proto_depIdxs = []int32{
 	5,  // 61: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
 	42, // 62: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
 	49, // 63: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
-	41, // 64: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
-	40, // 65: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
-	39, // 66: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
-	6,  // 67: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	37, // 68: fletch.v1.SnapshotRecord.Job.loops:type_name -> fletch.v1.SnapshotRecord.Loop
-	53, // 69: fletch.v1.SnapshotRecord.Job.plan:type_name -> fletch.v1.JobPlan
-	38, // 70: fletch.v1.SnapshotRecord.Loop.current:type_name -> fletch.v1.SnapshotRecord.LoopState
-	38, // 71: fletch.v1.SnapshotRecord.Loop.saved:type_name -> fletch.v1.SnapshotRecord.LoopState
-	44, // 72: fletch.v1.SnapshotRecord.Loop.written:type_name -> fletch.v1.SnapshotRecord.Exchange
-	4,  // 73: fletch.v1.SnapshotRecord.LoopState.attempts:type_name -> fletch.v1.ReplicatedAttempt
-	47, // 74: fletch.v1.SnapshotRecord.LoopState.holders:type_name -> fletch.v1.SnapshotRecord.Holder
-	59, // 75: fletch.v1.SnapshotRecord.LoopState.pieces:type_name -> fletch.v1.Part
-	50, // 76: fletch.v1.SnapshotRecord.LoopState.counters:type_name -> fletch.v1.SnapshotRecord.LoopState.CountersEntry
-	60, // 77: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
-	28, // 78: fletch.v1.SnapshotRecord.Event.incident:type_name -> fletch.v1.LogCommand.Incident
-	4,  // 79: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	61, // 80: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
-	62, // 81: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
-	63, // 82: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
-	64, // 83: fletch.v1.SnapshotRecord.Stage.spec:type_name -> fletch.v1.StageSpec
-	46, // 84: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
-	65, // 85: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
-	47, // 86: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
-	4,  // 87: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
-	47, // 88: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
-	56, // 89: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
-	42, // 90: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
-	66, // 91: fletch.v1.SnapshotRecord.Task.checksums:type_name -> fletch.v1.Checksum
-	92, // [92:92] is the sub-list for method output_type
-	92, // [92:92] is the sub-list for method input_type
-	92, // [92:92] is the sub-list for extension type_name
-	92, // [92:92] is the sub-list for extension extendee
-	0,  // [0:92] is the sub-list for field type_name
+	59, // 64: fletch.v1.SnapshotRecord.Job.tallies:type_name -> fletch.v1.Tally
+	41, // 65: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
+	40, // 66: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
+	39, // 67: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
+	6,  // 68: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
+	37, // 69: fletch.v1.SnapshotRecord.Job.loops:type_name -> fletch.v1.SnapshotRecord.Loop
+	53, // 70: fletch.v1.SnapshotRecord.Job.plan:type_name -> fletch.v1.JobPlan
+	38, // 71: fletch.v1.SnapshotRecord.Loop.current:type_name -> fletch.v1.SnapshotRecord.LoopState
+	38, // 72: fletch.v1.SnapshotRecord.Loop.saved:type_name -> fletch.v1.SnapshotRecord.LoopState
+	44, // 73: fletch.v1.SnapshotRecord.Loop.written:type_name -> fletch.v1.SnapshotRecord.Exchange
+	4,  // 74: fletch.v1.SnapshotRecord.LoopState.attempts:type_name -> fletch.v1.ReplicatedAttempt
+	47, // 75: fletch.v1.SnapshotRecord.LoopState.holders:type_name -> fletch.v1.SnapshotRecord.Holder
+	60, // 76: fletch.v1.SnapshotRecord.LoopState.pieces:type_name -> fletch.v1.Part
+	50, // 77: fletch.v1.SnapshotRecord.LoopState.counters:type_name -> fletch.v1.SnapshotRecord.LoopState.CountersEntry
+	59, // 78: fletch.v1.SnapshotRecord.LoopState.tallies:type_name -> fletch.v1.Tally
+	61, // 79: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
+	28, // 80: fletch.v1.SnapshotRecord.Event.incident:type_name -> fletch.v1.LogCommand.Incident
+	4,  // 81: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	62, // 82: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
+	63, // 83: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
+	64, // 84: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
+	65, // 85: fletch.v1.SnapshotRecord.Stage.spec:type_name -> fletch.v1.StageSpec
+	46, // 86: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
+	66, // 87: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
+	47, // 88: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
+	4,  // 89: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
+	47, // 90: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
+	56, // 91: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
+	42, // 92: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
+	67, // 93: fletch.v1.SnapshotRecord.Task.checksums:type_name -> fletch.v1.Checksum
+	94, // [94:94] is the sub-list for method output_type
+	94, // [94:94] is the sub-list for method input_type
+	94, // [94:94] is the sub-list for extension type_name
+	94, // [94:94] is the sub-list for extension extendee
+	0,  // [0:94] is the sub-list for field type_name
 }
 
 func init() { file_fletch_v1_replica_proto_init() }

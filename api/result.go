@@ -6,6 +6,7 @@ import "fletch/internal/plan"
 func ResultOf(r *plan.Result) *Result {
 	m := &Result{Parts: partsOf(r.Parts), Counters: countersOf(r.Counters), Metrics: MetricsOf(r.Metrics), Quarantine: QuarantineOf(r.Quarantine)}
 	m.Checksums = ChecksumsOf(r.Checksums)
+	m.Tallies = TalliesOf(r.Tallies)
 	for _, s := range r.Shuffles {
 		m.Shuffles = append(m.Shuffles, &ShuffleOutput{Exchange: narrow(s.Exchange), Bytes: s.Bytes})
 	}
@@ -38,6 +39,9 @@ func (m *Result) Plan() (*plan.Result, error) {
 	}
 	if c.count("sketches", len(m.GetFolded()), maxNodes) {
 		r.Folded = Each(m.GetFolded(), c.folded)
+	}
+	if c.count("tallies", len(m.GetTallies()), maxCounters) {
+		r.Tallies = Tallies(m.GetTallies())
 	}
 	r.Checksums = c.checksums(m.GetChecksums())
 	quarantine, err := m.GetQuarantine().Plan()

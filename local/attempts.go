@@ -213,6 +213,7 @@ func masked(r plan.Result) plan.Result {
 		return r
 	}
 	r.Counters = secrets.Counters(r.Counters)
+	r.Tallies = r.Tallies.Masked(secrets.Text)
 	for i := range r.Frequent {
 		r.Frequent[i].Key = secrets.Text(r.Frequent[i].Key)
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"fletch/api"
-	"fletch/internal/diag/joinrows"
+	"fletch/internal/diag/tally"
 	"fletch/internal/plan/plantest"
 	"fletch/report"
 	"fletch/test/fakeworker"
@@ -23,12 +23,12 @@ func TestRowsOfJoinsReachClients(t *testing.T) {
 	const joinStage, joinNode = 2, 4
 	c, mayJoin := newCluster(t, 1), make(chan struct{})
 	c.worker(&fakeworker.Worker{ID: "w1", Slots: 2, Attempt: func(ctx context.Context, job *api.JobOrder, start *api.StartOrder) *api.AttemptEnded {
-		var rows joinrows.Set
+		var rows tally.Variables
 		if stage := start.GetTask().GetStage(); stage < joinStage {
 			exchange := 2*stage + 1
-			*rows.Of(joinrows.ID{Kind: joinrows.Input, Node: int(exchange)}) = 10
+			*rows.Of(tally.Key{Kind: tally.JoinInput, Node: int(exchange)}) = 10
 			written := []*api.ShuffleOutput{{Exchange: exchange, Bytes: []int64{80}}}
-			return fakeworker.Succeeded(start, &api.Result{Shuffles: written, Counters: rows.Counters()})
+			return fakeworker.Succeeded(start, &api.Result{Shuffles: written, Tallies: api.TalliesOf(rows.Counts())})
 		}
 		select {
 		case <-mayJoin:
@@ -38,8 +38,8 @@ func TestRowsOfJoinsReachClients(t *testing.T) {
 		if err != nil {
 			return fakeworker.Failed(start, err)
 		}
-		*rows.Of(joinrows.ID{Kind: joinrows.Results, Node: joinNode}) = 3
-		return fakeworker.Succeeded(start, &api.Result{Parts: []*api.Part{part}, Counters: rows.Counters()})
+		*rows.Of(tally.Key{Kind: tally.JoinResults, Node: joinNode}) = 3
+		return fakeworker.Succeeded(start, &api.Result{Parts: []*api.Part{part}, Tallies: api.TalliesOf(rows.Counts())})
 	}})
 	c.submit(&api.SubmitRequest{Id: "joins", Graph: api.GraphOf(g)})
 	eventually(t, "the page has the rows of the inputs, but no counters", func() bool {

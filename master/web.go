@@ -350,9 +350,7 @@ func (s *web) job(ctx context.Context, r *http.Request) (any, error) {
 	}{jobResponseOf(known, attempts, waits), []attemptResponse{}}
 	l.advise(ctx, known, &out.Job, attempts)
 	if !known.Status.Ended() {
-		counters := known.Counters()
-		out.Job = out.WithCounters(counters)
-		out.Joins = view.Joins(known, counters)
+		view.AddCounts(&out.Job, known)
 		out.Holdings = s.holdings(ctx, known)[known.ID].Report()
 	}
 	for _, a := range attempts[:min(len(attempts), maxRunning)] {

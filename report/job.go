@@ -6,8 +6,6 @@ package report
 import (
 	"time"
 
-	"fletch/internal/diag/joinrows"
-	"fletch/internal/diag/warning"
 	"fletch/internal/plan"
 )
 
@@ -106,19 +104,4 @@ type EarlierOutput struct {
 	Parts       int    `json:"parts"`
 	Rows        int64  `json:"rows"`
 	Quarantined int64  `json:"quarantined"` // records that it has added to the output's quarantine
-}
-
-// WithCounters returns the job with the counters and the warnings that are in the sums of its tasks' counters. Stages must be set.
-// The row counts of joins are neither.
-func (j Job) WithCounters(sums map[string]int64) Job {
-	_, sums = joinrows.Split(sums)
-	j.Counters, j.Warnings = warning.Split(sums, func(stage int) int {
-		for i := range j.Stages {
-			if j.Stages[i].ID == stage {
-				return j.Stages[i].Tasks
-			}
-		}
-		return 0
-	})
-	return j
 }

@@ -84,7 +84,8 @@ func (e *jobEnvironment) maskMessage(m *api.ExecutorMessage) {
 	if result == nil {
 		return
 	}
-	result.Counters = e.mask.Counters(result.GetCounters()) // warnings are among them
+	result.Counters = e.mask.Counters(result.GetCounters())
+	result.Tallies = api.TalliesOf(api.Tallies(result.GetTallies()).Masked(e.mask.Text))
 	for _, f := range result.GetFrequent() {
 		f.Key = e.mask.Text(f.GetKey())
 	}

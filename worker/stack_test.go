@@ -22,12 +22,15 @@ func TestNoStack(t *testing.T) {
 	}
 }
 
-func TestStacksAndStoresAreMasked(t *testing.T) {
+func TestStacksStoresAndTalliesAreMasked(t *testing.T) {
 	const secret = "correct-horse"
 	env := jobEnvironment{mask: mask.New([]string{"KEY=" + secret})}
 	for _, m := range []*api.ExecutorMessage{
 		{Message: &api.ExecutorMessage_Stack{Stack: &api.Stack{Text: secret}}},
 		{Message: &api.ExecutorMessage_Traffic{Traffic: &api.TrafficReport{Stores: []*api.StoreStatus{{Store: "https://" + secret, Answer: secret}}}}},
+		{Message: &api.ExecutorMessage_Ended{Ended: &api.AttemptEnded{
+			Result: &api.Result{Tallies: []*api.Tally{{Topics: secret, Text: secret}}},
+		}}},
 	} {
 		if env.maskMessage(m); strings.Contains(m.String(), secret) {
 			t.Errorf("the secret is in %v", m)

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/internal/diag/joinrows"
+	"fletch/internal/diag/tally"
 )
 
 // The limits of counters, as masters keep the counters of each task of a job.
@@ -54,7 +54,7 @@ func (t *Task) Counters() map[string]int64 {
 }
 
 // CountOf returns the variable for some rows of a join. It is not reported if another stage counts them.
-func (t *Task) CountOf(id joinrows.ID) *int64 {
+func (t *Task) CountOf(id tally.Key) *int64 {
 	if slices.Contains(t.CountedElsewhere, id.Node) {
 		return new(int64)
 	}

@@ -11,7 +11,7 @@ import (
 	"fletch/engine/coro"
 	"fletch/internal/coord/ratelimit"
 	"fletch/internal/data/budget"
-	"fletch/internal/diag/joinrows"
+	"fletch/internal/diag/tally"
 	"fletch/internal/diag/warning"
 	"fletch/internal/plan"
 )
@@ -126,7 +126,7 @@ type Task struct {
 	// Warnings collects what operators want the job's summary to say.
 	Warnings warning.Set
 	// JoinRows counts the rows of joins and their key filters: see CountOf.
-	JoinRows joinrows.Set
+	JoinRows tally.Variables
 
 	program Program // of the last call of Run or Guard
 	failure error   // of the last call of Run or Guard

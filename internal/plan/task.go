@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"fletch/internal/diag/tally"
 )
 
 // Task is the work of one stage on one split or on the contiguous partitions [Lo, Hi). If Split is a slice of one of the source's splits, Lo is
@@ -138,7 +140,8 @@ func (o *Orders) Expires(attempt string) bool {
 type Result struct {
 	Shuffles []ShuffleOutput  `json:"shuffles,omitempty"`
 	Parts    []Part           `json:"parts,omitempty"`
-	Counters map[string]int64 `json:"counters,omitempty"` // the user's counters, the traffic with object stores, and warnings
+	Counters map[string]int64 `json:"counters,omitempty"` // the user's counters, and the traffic with object stores
+	Tallies  tally.Counts     `json:"-"`
 	Metrics  Metrics          `json:"metrics"`
 	// Quarantine lists the records that this attempt newly quarantined; nil if there are none.
 	Quarantine *Quarantine `json:"quarantine,omitempty"`

@@ -123,7 +123,7 @@ func (w *Writer) changed(dst []byte, c state.Change) []byte {
 	if c.After.Status.Ended() {
 		end := End{Event: "end", At: w.at(c.After.Finished), Job: render.WithLists(w.Describe(c.After, c.After.Finished))}
 		if c.After.Status != state.Succeeded && c.Before != nil {
-			end.Counters = end.Job.WithCounters(c.Before.Counters()).Counters
+			end.Counters = c.Before.Counters()
 		}
 		dst = line(dst, end)
 	}

@@ -24,6 +24,7 @@ func loopRecord(l *state.Loop) *api.SnapshotRecord_Loop {
 
 func loopStateRecord(s *state.LoopState) *api.SnapshotRecord_LoopState {
 	m := &api.SnapshotRecord_LoopState{Round: narrow(s.Round), Turn: narrow(s.FirstAttempt), Bytes: s.Bytes, Counters: s.Counters, Pieces: api.ResultOf(&plan.Result{Parts: s.Pieces}).GetParts()}
+	m.Tallies = api.TalliesOf(s.Tallies)
 	for _, p := range s.Blocks {
 		m.Attempts, m.Holders = append(m.Attempts, attemptOf(p.Attempt)), append(m.Holders, holderOf(p.Holder))
 	}
@@ -55,6 +56,7 @@ func loopStateFrom(m *api.SnapshotRecord_LoopState) (state.LoopState, error) {
 		return state.LoopState{}, cmp.Or(err, errors.New("the state of a loop lacks holders"))
 	}
 	s := state.LoopState{Round: int(m.GetRound()), FirstAttempt: int(m.GetTurn()), Bytes: m.GetBytes(), Counters: m.GetCounters(), Pieces: result.Parts}
+	s.Tallies = api.Tallies(m.GetTallies())
 	for i, id := range m.GetAttempts() {
 		s.Blocks = append(s.Blocks, state.Producer{Attempt: attempt(id), Holder: holder(m.GetHolders()[i])})
 	}

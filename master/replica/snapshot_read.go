@@ -129,6 +129,7 @@ func (l *loader) job(m *api.SnapshotRecord_Job) error {
 		Splits:   make(map[int][]plan.Split),
 		Bytes:    make(map[int][]int64),
 		Counters: m.GetCounters(),
+		Tallies:  api.Tallies(m.GetTallies()),
 	}
 	for _, node := range m.GetDamaged() {
 		l.saved.Job.Damaged = append(l.saved.Job.Damaged, int(node))
@@ -279,6 +280,7 @@ func taskFrom(m *api.SnapshotRecord_Task, splits []plan.Split) (*state.Task, err
 		}
 		t.Winner, t.Holder = attempt(m.GetWinner()), holder(m.GetHolder())
 		t.Parts, t.Counters, t.Metrics, t.Folded = result.Parts, result.Counters, result.Metrics, result.Folded
+		t.Tallies = result.Tallies
 	}
 	for _, f := range m.GetFailures() {
 		failure, err := failureFrom(f)

@@ -17,6 +17,7 @@ import (
 	"fletch/api"
 	"fletch/fault"
 	"fletch/internal/control/planlog"
+	"fletch/internal/diag/tally"
 	"fletch/internal/plan"
 	"fletch/master/state"
 )
@@ -111,6 +112,7 @@ func loopStep(m *state.Machine) state.Command {
 			}
 			id := state.AttemptID{Job: j.ID, Stage: s.ID, StageAttempt: task.StageAttempt, Task: task.Index, Term: 3}
 			c := state.Commit{Attempt: id, Worker: "w1", Epoch: w.Epoch, At: epoch, Result: plan.Result{Counters: map[string]int64{"rounds": 1}}}
+			c.Result.Tallies = tally.Counts{{Kind: tally.JoinInput, Node: 1}: 2}
 			for i, out := range s.Outputs {
 				if out != 1 {
 					c.Result.Shuffles = append(c.Result.Shuffles, plan.ShuffleOutput{Exchange: out, Bytes: slices.Repeat([]int64{7}, s.OutputPartitions[i])})
@@ -135,6 +137,7 @@ func shuffleCommit(job string, stage, task int, worker string, m *state.Machine)
 		Worker:  worker, Epoch: w.Epoch, At: epoch,
 		Result: plan.Result{Counters: map[string]int64{"lines": 7}, Metrics: plan.Metrics{RowsIn: 5}},
 	}
+	c.Result.Tallies = tally.Counts{{Kind: tally.Warning, Text: "a line is long"}: 1}
 	if stage == 0 {
 		c.Result.Quarantine = &plan.Quarantine{Records: []plan.RecordID{{byte(task)}}, First: "it fails", Part: plan.Part{Sink: 2, Name: "a-quarantine", Rows: 1}}
 		if q := c.Result.Quarantine; task == 0 {

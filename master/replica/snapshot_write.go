@@ -76,7 +76,8 @@ func jobRecord(s *state.Saved) *api.SnapshotRecord {
 		Status: uint32(j.Status), Decided: j.Decided, Failure: failureOf(j.Failure),
 		SubmittedUnixNanos: nanos(j.Submitted), StartedUnixNanos: nanos(j.Started), FinishedUnixNanos: nanos(j.Finished),
 		CpuNanos: int64(j.Usage.CPU), PeakBytes: j.Usage.PeakBytes,
-		Counters: s.Counters, Environment: environmentOf(&j.Environment), Unlisted: j.Unlisted, Replans: narrow(j.Replans), Leftovers: j.Leftovers,
+		Counters: s.Counters, Tallies: api.TalliesOf(s.Tallies),
+		Environment: environmentOf(&j.Environment), Unlisted: j.Unlisted, Replans: narrow(j.Replans), Leftovers: j.Leftovers,
 		Resets: narrow(j.Resets), Restarts: narrow(j.Restarts), Moves: narrow(j.Moves), Damaged: api.Each(j.Damaged, narrow), Loops: api.Each(j.Loops, loopRecord),
 	}
 	for _, o := range s.Outputs {
@@ -151,7 +152,9 @@ func taskOf(t *state.Task, splits []plan.Split) *api.SnapshotRecord_Task {
 	}
 	if t.Committed {
 		m.Winner, m.Holder = attemptOf(t.Winner), holderOf(t.Holder)
-		m.Result = api.ResultOf(&plan.Result{Parts: t.Parts, Counters: t.Counters, Metrics: t.Metrics, Folded: t.Folded})
+		m.Result = api.ResultOf(&plan.Result{
+			Parts: t.Parts, Counters: t.Counters, Tallies: t.Tallies, Metrics: t.Metrics, Folded: t.Folded,
+		})
 	}
 	return m
 }

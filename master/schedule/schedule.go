@@ -15,7 +15,7 @@ type Worker struct {
 	ID      string
 	Slots   int               // attempts that it may run at once
 	Running []state.AttemptID // ordered and not known to have ended; each fills a slot, unless it makes calls
-	NoExtra bool              // it gets no attempts beyond its slots, for example because it would not make them give way if memory is short
+	NoExtra bool              // it gets no attempts beyond its slots
 	Kind
 	// Universal says that it runs any task, as the only worker of a single process must. One that asks for too much memory runs alone.
 	Universal bool

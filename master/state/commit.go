@@ -16,7 +16,7 @@ import (
 // fails.
 type Commit struct {
 	Attempt AttemptID
-	Result  plan.Result // the job keeps its Counters: they must not change any more
+	Result  plan.Result // the job keeps its Counters and Tallies: they must not change any more
 	// Worker ran the attempt and holds its blocks. The commit is refused if the worker is no longer in Epoch. Both are
 	// zero in one process.
 	Worker string
@@ -117,6 +117,7 @@ func (j *Job) win(t *Task, c *Commit) *Job {
 	won.Committed, won.Measured, won.Winner, won.Holder = true, true, c.Attempt, Holder{c.Worker, c.Epoch}
 	won.Parts = slices.SortedFunc(slices.Values(c.Result.Parts), bySink)
 	won.Counters, won.Metrics = c.Result.Counters, c.Result.Metrics
+	won.Tallies = c.Result.Tallies
 	won.Checksums = c.Result.Checksums
 	stage := *j.Stages[t.Stage]
 	if len(c.Result.Folded) <= len(stage.Outputs) { // the job's own process has sent them

@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"slices"
 
+	"fletch/internal/diag/tally"
 	"fletch/internal/plan"
 )
 
@@ -47,6 +48,7 @@ func (h *history) add(j *Job) (forgotten []*Job) {
 // summary is what is kept of the tasks of a job that has ended.
 type summary struct {
 	counters map[string]int64
+	tallies  tally.Counts
 	outputs  []Output
 }
 
@@ -63,6 +65,7 @@ func (j *Job) compact() *Job {
 	after.summary = &summary{}
 	if j.Status == Succeeded {
 		after.summary.counters, after.summary.outputs = j.Counters(), j.Outputs()
+		after.summary.tallies = j.Tallies()
 	}
 	after.Quarantined = j.compactQuarantine()
 	after.Graph = plan.Compact(j.Graph, maxKept)
@@ -117,6 +120,9 @@ func (j *Job) weight() int64 {
 	}
 	for name := range j.summary.counters {
 		n += entryBytes + int64(len(name))
+	}
+	for key := range j.summary.tallies {
+		n += entryBytes + int64(len(key.Topics)+len(key.Text))
 	}
 	n += entryBytes * int64(len(j.summary.outputs))
 	for _, e := range j.Events {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"fletch/fault"
+	"fletch/internal/diag/tally"
 	"fletch/internal/plan"
 )
 
@@ -297,6 +298,20 @@ func (j *Job) Counters() map[string]int64 {
 	}
 	for _, l := range j.Loops {
 		sums = addCounters(sums, l.Current.Counters)
+	}
+	return sums
+}
+
+// Tallies is like Counters, for warnings, votes and the rows of joins.
+func (j *Job) Tallies() (sums tally.Counts) {
+	if j.summary != nil {
+		return j.summary.tallies
+	}
+	for _, s := range j.Stages {
+		sums = s.addTallies(sums)
+	}
+	for _, l := range j.Loops {
+		sums = sums.Add(l.Current.Tallies)
 	}
 	return sums
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"fletch/internal/diag/tally"
 	"fletch/internal/plan"
 )
 
@@ -44,6 +45,7 @@ type LoopState struct {
 	Pieces       []plan.Part      // in the order of their partitions
 	Bytes        []int64          // by partition
 	Counters     map[string]int64 // of those rounds
+	Tallies      tally.Counts     // likewise
 }
 
 // LoopSpecs returns the loops as they were planned.
@@ -132,6 +134,7 @@ func (j *Job) nextRounds(ws workers, at time.Time) *Job {
 // stateAfter returns the state that a complete round has made.
 func (j *Job) stateAfter(l *Loop) LoopState {
 	state := LoopState{Round: l.Current.Round + 1, Bytes: l.Written[l.Next], Counters: maps.Clone(l.Current.Counters)}
+	state.Tallies = maps.Clone(l.Current.Tallies)
 	for _, s := range j.writers(l.Next) {
 		state.FirstAttempt = s.FirstAttempt
 		for t := range s.Tasks() {
@@ -146,6 +149,7 @@ func (j *Job) stateAfter(l *Loop) LoopState {
 	for _, s := range j.Stages {
 		if s.Loop == l.Head {
 			state.Counters = s.addCounters(state.Counters)
+			state.Tallies = s.addTallies(state.Tallies)
 		}
 	}
 	return state

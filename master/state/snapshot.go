@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 
+	"fletch/internal/diag/tally"
 	"fletch/internal/plan"
 )
 
@@ -35,6 +36,7 @@ type Saved struct {
 	Stages []SavedStage
 	// Only set if the job has ended:
 	Counters map[string]int64
+	Tallies  tally.Counts
 	Outputs  []Output
 }
 
@@ -62,6 +64,7 @@ func (j *Job) Save() Saved {
 	}
 	if j.summary != nil {
 		s.Counters, s.Outputs = j.summary.counters, j.summary.outputs
+		s.Tallies = j.summary.tallies
 	}
 	return s
 }
@@ -92,7 +95,7 @@ func Load(s Saved) (*Job, error) {
 		x.bytes = s.Bytes[x.node]
 	}
 	if j.Status.Ended() {
-		j.summary = &summary{counters: s.Counters, outputs: s.Outputs}
+		j.summary = &summary{counters: s.Counters, tallies: s.Tallies, outputs: s.Outputs}
 	}
 	j.NextAction = j.nextAction()
 	return &j, nil

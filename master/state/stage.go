@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"fletch/fault"
+	"fletch/internal/diag/tally"
 	"fletch/internal/plan"
 )
 
@@ -81,6 +82,14 @@ func (s *Stage) addCounters(sums map[string]int64) map[string]int64 {
 	return sums
 }
 
+// addTallies is like addCounters.
+func (s *Stage) addTallies(sums tally.Counts) tally.Counts {
+	for t := range s.Tasks() {
+		sums = sums.Add(t.Tallies)
+	}
+	return sums
+}
+
 func addCounters(sums, more map[string]int64) map[string]int64 {
 	if sums == nil && len(more) > 0 {
 		sums = map[string]int64{}
@@ -111,6 +120,7 @@ type Task struct {
 	// run of the task.
 	Parts    []plan.Part
 	Counters map[string]int64 // the winner's
+	Tallies  tally.Counts     // the winner's
 	Metrics  plan.Metrics     // the winner's
 	Folded   []plan.Folded    // the winner's
 	// Checksums are those of the last winner. They outlast its loss, until the task's readers restart.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"fletch/fault"
+	"fletch/internal/diag/tally"
 	"fletch/internal/diag/vote"
 )
 
@@ -16,7 +17,7 @@ func (j *Job) countVotes(c *Commit) *Job {
 	if j.Status.Ended() || !s.Complete() {
 		return j
 	}
-	texts := vote.Unanimous(s.addCounters(nil), vote.Fail, func(int) int { return s.Len() })
+	texts := vote.Unanimous(s.addTallies(nil), tally.VoteToFail, func(int) int { return s.Len() })
 	if len(texts) == 0 {
 		return j
 	}

@@ -1,24 +1,16 @@
 package view
 
 import (
-	"cmp"
-	"maps"
 	"slices"
 	"strings"
 
-	"fletch/internal/diag/joinrows"
+	"fletch/internal/diag/tally"
 	"fletch/internal/plan"
-	"fletch/master/state"
 	"fletch/report"
 )
 
-// Joins describes the joins of a job, from the sums of its counters. It leaves out those for which no task has reported a count.
-func Joins(j *state.Job, counters map[string]int64) []report.Join {
-	return describeJoins(j.Graph, j.Executed(), counters)
-}
-
-func describeJoins(declared *plan.Graph, stages []plan.Stage, counters map[string]int64) (joins []report.Join) {
-	counts, _ := joinrows.Split(counters)
+// describeJoins describes the joins of a job, from its tallies. It leaves out those for which no task has reported a count.
+func describeJoins(declared *plan.Graph, stages []plan.Stage, counts tally.Counts) (joins []report.Join) {
 	if len(counts) == 0 {
 		return nil
 	}
@@ -44,14 +36,16 @@ func describeJoins(declared *plan.Graph, stages []plan.Stage, counters map[strin
 // joinCounts are the counts of a job's joins, with the graph as it runs.
 type joinCounts struct {
 	graph  *plan.Graph
-	counts map[joinrows.ID]int64
-	byNode map[int][]joinrows.ID // ordered by ID.By
+	counts tally.Counts
+	byNode map[int][]tally.Key // ordered by kind, then by Key.By
 }
 
-func newJoinCounts(g *plan.Graph, counts map[joinrows.ID]int64) *joinCounts {
-	c := &joinCounts{graph: g, counts: counts, byNode: map[int][]joinrows.ID{}}
-	for _, id := range slices.SortedFunc(maps.Keys(counts), func(a, b joinrows.ID) int { return cmp.Compare(a.By, b.By) }) {
-		c.byNode[id.Node] = append(c.byNode[id.Node], id)
+func newJoinCounts(g *plan.Graph, counts tally.Counts) *joinCounts {
+	c := &joinCounts{graph: g, counts: counts, byNode: map[int][]tally.Key{}}
+	for _, id := range counts.Keys() {
+		if id.Kind == tally.JoinResults || id.Kind == tally.JoinInput || id.Kind == tally.JoinDropped {
+			c.byNode[id.Node] = append(c.byNode[id.Node], id)
+		}
 	}
 	return c
 }
@@ -67,13 +61,13 @@ func (c *joinCounts) hasAny(chain plan.Chain) bool {
 }
 
 // of never returns a negative count, which a job could fake with a counter of its own, and for which clients would refuse the whole report.
-func (c *joinCounts) of(id joinrows.ID) int64 { return max(c.counts[id], 0) }
+func (c *joinCounts) of(id tally.Key) int64 { return max(c.counts[id], 0) }
 
 func (c *joinCounts) describe(chain plan.Chain, multiWay bool) report.Join {
 	last, names := &c.graph.Nodes[chain.Last], c.exchangeNames(chain, multiWay)
 	out := report.Join{Node: last.ID, Operator: last.Op, Site: last.Site, MultiWay: multiWay}
 	out.Inputs, _ = c.inputs(chain, last, names)
-	out.Rows = c.of(joinrows.ID{Kind: joinrows.Results, Node: last.ID})
+	out.Rows = c.of(tally.Key{Kind: tally.JoinResults, Node: last.ID})
 	return out
 }
 
@@ -81,7 +75,7 @@ func (c *joinCounts) describe(chain plan.Chain, multiWay bool) report.Join {
 func (c *joinCounts) inputs(chain plan.Chain, join *plan.Node, names map[int]string) (inputs []report.JoinInput, added int) {
 	inputs = c.operand(chain, join.Inputs[0], names)
 	right := c.operand(chain, join.Inputs[1], names)
-	right[0].JoinedRows = c.of(joinrows.ID{Kind: joinrows.Results, Node: join.ID})
+	right[0].JoinedRows = c.of(tally.Key{Kind: tally.JoinResults, Node: join.ID})
 	for i := range right[1:] {
 		right[1+i].Depth++
 	}
@@ -92,7 +86,7 @@ func (c *joinCounts) inputs(chain plan.Chain, join *plan.Node, names map[int]str
 func (c *joinCounts) operand(chain plan.Chain, exchange int, names map[int]string) []report.JoinInput {
 	from := c.graph.Nodes[exchange].Inputs[0]
 	if !chain.Has(from) {
-		rows := c.of(joinrows.ID{Kind: joinrows.Input, Node: exchange})
+		rows := c.of(tally.Key{Kind: tally.JoinInput, Node: exchange})
 		return []report.JoinInput{{Name: names[exchange], Rows: rows, Filters: c.filters(exchange, names, false)}}
 	}
 	inputs, added := c.inputs(chain, &c.graph.Nodes[from], names)
@@ -103,7 +97,7 @@ func (c *joinCounts) operand(chain plan.Chain, exchange int, names map[int]strin
 // filters returns the key filters before an exchange.
 func (c *joinCounts) filters(exchange int, names map[int]string, afterJoin bool) (out []report.JoinFilter) {
 	for _, id := range c.byNode[exchange] {
-		if name, ok := names[id.By]; ok && id.Kind == joinrows.Dropped {
+		if name, ok := names[id.By]; ok && id.Kind == tally.JoinDropped {
 			out = append(out, report.JoinFilter{KeysOf: name, Dropped: c.of(id), AfterJoin: afterJoin})
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"fletch/internal/diag/joinrows"
+	"fletch/internal/diag/tally"
 	"fletch/internal/plan"
 	"fletch/report"
 )
@@ -36,11 +36,11 @@ func joinsGraph() *plan.Graph {
 
 // The customers are first joined with their nations.
 func TestJoinsOfTree(t *testing.T) {
-	var rows joinrows.Set
-	*rows.Of(joinrows.ID{Kind: joinrows.Results, Node: 5}) = 10
-	*rows.Of(joinrows.ID{Kind: joinrows.Dropped, Node: 6, By: 7}) = 900
-	*rows.Of(joinrows.ID{Kind: joinrows.Results, Node: 8}) = 80
-	got := describeJoins(joinsGraph(), []plan.Stage{{Root: 8, JoinTree: plan.JoinTree{{1, 2}, {0, 3}}}}, rows.Counters())
+	var rows tally.Variables
+	*rows.Of(tally.Key{Kind: tally.JoinResults, Node: 5}) = 10
+	*rows.Of(tally.Key{Kind: tally.JoinDropped, Node: 6, By: 7}) = 900
+	*rows.Of(tally.Key{Kind: tally.JoinResults, Node: 8}) = 80
+	got := describeJoins(joinsGraph(), []plan.Stage{{Root: 8, JoinTree: plan.JoinTree{{1, 2}, {0, 3}}}}, rows.Counts())
 	want := []report.JoinInput{
 		{Name: "Order", Filters: []report.JoinFilter{{KeysOf: "Customer + Nation", Dropped: 900}}},
 		{Name: "Customer", JoinedRows: 80},
@@ -52,28 +52,28 @@ func TestJoinsOfTree(t *testing.T) {
 }
 
 func TestJoins(t *testing.T) {
-	var rows joinrows.Set
-	count := func(kind joinrows.Kind, node, by int, n int64) {
-		*rows.Of(joinrows.ID{Kind: kind, Node: node, By: by}) = n
+	var rows tally.Variables
+	count := func(kind tally.Kind, node, by int, n int64) {
+		*rows.Of(tally.Key{Kind: kind, Node: node, By: by}) = n
 	}
 	check := func(want ...report.Join) {
 		t.Helper()
-		got := describeJoins(joinsGraph(), []plan.Stage{{Root: 8, JoinTree: plan.JoinTree{{2, 1}, {3, 0}}}}, rows.Counters())
+		got := describeJoins(joinsGraph(), []plan.Stage{{Root: 8, JoinTree: plan.JoinTree{{2, 1}, {3, 0}}}}, rows.Counts())
 		if !reflect.DeepEqual(got, want) {
 			t.Errorf("the joins are\n%+v, want\n%+v", got, want)
 		}
 	}
 	check()
 
-	count(joinrows.Input, 3, 0, 1)
-	count(joinrows.Input, 4, 0, 100)
-	count(joinrows.Dropped, 4, 3, 90)
-	count(joinrows.Results, 5, 0, 10)
-	count(joinrows.Dropped, 6, 7, 2)
-	count(joinrows.Input, 7, 0, 1000)
-	count(joinrows.Dropped, 7, 6, 20)
-	count(joinrows.Dropped, 7, 4, 900)
-	count(joinrows.Results, 8, 0, 80)
+	count(tally.JoinInput, 3, 0, 1)
+	count(tally.JoinInput, 4, 0, 100)
+	count(tally.JoinDropped, 4, 3, 90)
+	count(tally.JoinResults, 5, 0, 10)
+	count(tally.JoinDropped, 6, 7, 2)
+	count(tally.JoinInput, 7, 0, 1000)
+	count(tally.JoinDropped, 7, 6, 20)
+	count(tally.JoinDropped, 7, 4, 900)
+	count(tally.JoinResults, 8, 0, 80)
 	all := report.Join{Node: 8, Operator: "JoinAll", Site: "a.go:4", MultiWay: true, Rows: 80, Inputs: []report.JoinInput{
 		{Name: "Nation", Rows: 1},
 		{Name: "Customer", Rows: 100, JoinedRows: 10, Filters: []report.JoinFilter{
@@ -85,10 +85,10 @@ func TestJoins(t *testing.T) {
 	}}
 	check(all)
 
-	count(joinrows.Input, 10, 0, 80)
-	count(joinrows.Results, 12, 0, 5)
-	count(joinrows.Input, 11, 0, -1)     // only a job's own counter can be negative,
-	count(joinrows.Dropped, 11, 99, 100) // or name a node that does not exist
+	count(tally.JoinInput, 10, 0, 80)
+	count(tally.JoinResults, 12, 0, 5)
+	count(tally.JoinInput, 11, 0, -1)     // only a faulty program's count can be negative,
+	count(tally.JoinDropped, 11, 99, 100) // or name a node that does not exist
 	check(all, report.Join{Node: 12, Operator: "JoinOn", Site: "a.go:6", Rows: 5, Inputs: []report.JoinInput{
 		{Name: "left: JoinAll (a.go:4)", Rows: 80}, {Name: "right: orders", JoinedRows: 5},
 	}})

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"fletch/internal/diag/warning"
 	"fletch/internal/plan"
 	"fletch/internal/render"
 	"fletch/master/state"
@@ -64,9 +65,7 @@ func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 		}
 	}
 	if j.Status == state.Succeeded {
-		counters := j.Counters()
-		out = out.WithCounters(counters)
-		out.Joins = Joins(j, counters)
+		AddCounts(&out, j)
 		addOutputs(&out, j)
 	}
 	if run := j.Graph.Run; run != nil && run.Progress != nil {
@@ -213,4 +212,19 @@ func earlierOutputs(g *plan.Graph, totals []plan.StagedTotals) (out []report.Ear
 		}
 	}
 	return out
+}
+
+// AddCounts adds what the job's finished tasks have counted: the counters, the warnings and the rows of joins.
+func AddCounts(out *report.Job, j *state.Job) {
+	tallies := j.Tallies()
+	out.Counters = j.Counters()
+	out.Joins = describeJoins(j.Graph, j.Executed(), tallies)
+	out.Warnings = warning.Shown(tallies, func(stage int) int {
+		for i := range out.Stages {
+			if out.Stages[i].ID == stage {
+				return out.Stages[i].Tasks
+			}
+		}
+		return 0
+	})
 }

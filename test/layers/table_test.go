@@ -5,7 +5,7 @@ package layers
 // package needs no entry. It may import its own layer, base, and the layers and /directories in the last column.
 // Tests may import anything.
 var layers = []layer{
-	{"base", "fault internal/text", ""},
+	{"base", "fault internal/text internal/diag/tally", ""},
 	{"system", "internal/sys internal/auth internal/coord internal/diag", ""},
 	{"data", "internal/data engine/batch", ""},
 	{"runtime", "engine/coro internal/data/budget", ""},
@@ -70,7 +70,7 @@ const (
 
 	jobs   = "-examples -bench"
 	oracle = "test/runsim/internal/oracle" // it must share no mistake with the code that it judges, nor may its tests
-	pure   = "master/state master/schedule master/lead internal/control/planlog internal/diag/joinrows internal/diag/vote"
+	pure   = "master/state master/schedule master/lead internal/control/planlog internal/diag/tally internal/diag/vote"
 
 	// Every job links the protocol of stores, because it also commits outputs on file systems.
 	stores = `fletch/storage -fletch/storage$ fletch/internal/files/storagetest
@@ -88,7 +88,7 @@ const (
 
 	impure = `fletch -fletch/fault -fletch/api -fletch/internal/text -fletch/internal/plan -fletch/internal/control/planlog
 		-fletch/master/state -fletch/master/schedule -fletch/master/lead -fletch/master/view
-		-fletch/internal/coord/outcome -fletch/internal/coord/ratelimit -fletch/internal/diag/outage -fletch/internal/diag/joinrows
+		-fletch/internal/coord/outcome -fletch/internal/coord/ratelimit -fletch/internal/diag/outage -fletch/internal/diag/tally
 		-fletch/internal/diag/vote`
 
 	planners = `-internal/plan -internal/control/planlog -internal/commit/steps -local -worker/attempt -bench`

@@ -385,8 +385,7 @@ func (r *run) commit() (plan.Result, error) {
 	if text := r.job.Ledger.Warning(); text != "" {
 		r.task.Warnings.Add(r.stage.Root, text)
 	}
-	result.Counters = addCounters(result.Counters, r.task.Warnings.Counters(r.stage.ID))
-	result.Counters = addCounters(result.Counters, r.task.JoinRows.Counters())
+	result.Tallies = r.task.Warnings.Tallies(r.stage.ID).Add(r.task.JoinRows.Counts())
 	return result, nil
 }
 

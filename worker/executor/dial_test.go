@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/keepalive"
 
 	"fletch/api"
 )
@@ -39,7 +40,7 @@ func TestAgentStopped(t *testing.T) {
 		ours, theirs := net.Pipe()
 		agent := &stoppedAgent{Conn: ours, runs: make(chan struct{}, 1)}
 		agent.runs <- struct{}{}
-		server := grpc.NewServer()
+		server := grpc.NewServer(append(api.ServerOptions(), grpc.KeepaliveParams(keepalive.ServerParameters{}))...)
 		api.RegisterExecutorsServer(server, agent)
 		served := make(chan error, 1)
 		go func() { served <- server.Serve(newOneConn(agent)) }()

@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"net/url"
 	"os"
-	"regexp"
 	"strconv"
 	"strings"
 	"sync"
@@ -162,9 +161,6 @@ func (m *Mask) find(s string) (hidden []bool) {
 	return hidden
 }
 
-// reservedName matches how the engine's own counters begin. They must keep their meaning if a password is "fletch".
-var reservedName = regexp.MustCompile(`^fletch\.(warning|failure|join)`)
-
 // Counters returns counters with masked names. If two names become equal, their values are added.
 func (m *Mask) Counters(counters map[string]int64) map[string]int64 {
 	if m == nil || len(counters) == 0 {
@@ -172,8 +168,7 @@ func (m *Mask) Counters(counters map[string]int64) map[string]int64 {
 	}
 	masked := make(map[string]int64, len(counters))
 	for name, n := range counters {
-		reserved := reservedName.FindString(name)
-		masked[reserved+m.Text(name[len(reserved):])] += n
+		masked[m.Text(name)] += n
 	}
 	return masked
 }

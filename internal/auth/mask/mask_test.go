@@ -39,10 +39,6 @@ func TestText(t *testing.T) {
 	if have := m.Counters(map[string]int64{"with " + key: 1, "with p@ss1": 2}); len(have) != 1 || have["with ***"] != 3 {
 		t.Errorf("counters: %v", have)
 	}
-	const vote = "fletch.failure/0/0/a: no record has it"
-	if have := New([]string{"A=fletch"}).Counters(map[string]int64{vote: 1}); have[vote] != 1 {
-		t.Errorf("a vote has become %v", have)
-	}
 	if none := New([]string(nil)); none.Text(key) != key {
 		t.Error("a job without secrets is masked")
 	}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/diag/joinrows"
+	"fletch/internal/diag/tally"
 	"fletch/internal/plan"
 	"fletch/internal/plan/planner"
 	"fletch/master/state"
@@ -86,9 +86,8 @@ func (p *Planner) Replan(j *state.Job, c state.Fail, splits []plan.Split) state.
 func Explain(j *state.Job) string {
 	facts := j.Facts()
 	facts.Dropped = map[plan.Transfer]int64{}
-	counts, _ := joinrows.Split(j.Counters())
-	for id, rows := range counts {
-		if id.Kind == joinrows.Dropped {
+	for id, rows := range j.Tallies() {
+		if id.Kind == tally.JoinDropped {
 			facts.Dropped[plan.Transfer{From: id.By, To: id.Node}] = rows
 		}
 	}

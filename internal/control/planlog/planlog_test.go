@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"fletch/internal/diag/joinrows"
+	"fletch/internal/diag/tally"
 	"fletch/internal/plan"
 	"fletch/internal/plan/planner"
 	"fletch/internal/plan/plantest"
@@ -179,16 +179,16 @@ inner a b | write out`
 		j = apply(t, m, p.Next(j, time.Time{}))
 		for _, s := range j.Stages {
 			for task := s.NextPending(0); task != nil; task = s.NextPending(task.Index + 1) {
-				var rows joinrows.Set
+				var rows tally.Variables
 				for _, f := range s.KeyFilters() {
-					*rows.Of(joinrows.ID{Kind: joinrows.Dropped, Node: f.To, By: f.From}) = 7
+					*rows.Of(tally.Key{Kind: tally.JoinDropped, Node: f.To, By: f.From}) = 7
 					want += 7
 				}
 				result := resultOf(s, &task.Task)
 				for _, out := range result.Shuffles {
 					out.Bytes[0] = 10 << 20 // too much to look up, but not to filter by
 				}
-				result.Counters = rows.Counters()
+				result.Tallies = rows.Counts()
 				j = apply(t, m, state.Commit{Attempt: state.AttemptID{Job: j.ID, Stage: s.ID, Task: task.Index}, Result: result})
 			}
 		}

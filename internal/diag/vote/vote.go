@@ -1,31 +1,19 @@
 // Package vote finds out what holds for a whole input, of which each task sees a part. An attempt reports its votes as
-// counters with reserved names, and a topic counts only if all tasks of a stage have voted on it.
-// The package is pure, because the masters' state uses it.
+// tallies, and a topic counts only if all tasks of a stage have voted on it. The package is pure, because the masters'
+// state uses it.
 package vote
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
+	"fletch/internal/diag/tally"
 	"fletch/internal/text/truncate"
 )
 
-// Kind says what unanimous votes lead to. It begins the names of their counters.
-type Kind string
-
-// The kinds of votes.
-const (
-	Warn Kind = "fletch.warning"
-	Fail Kind = "fletch.failure"
-)
-
-// Has reports whether a counter holds votes of the kind.
-func (k Kind) Has(counter string) bool { return strings.HasPrefix(counter, string(k)+"/") }
-
-// A task may vote on hundreds of topics, such as the sparse fields that its split lacks. So one counter has a text and all
+// A task may vote on hundreds of topics, such as the sparse fields that its split lacks. So one tally has a text and all
 // the topics that share it.
 const (
 	placeholder   = "{topic}"
@@ -34,7 +22,7 @@ const (
 	maxVoteBytes  = 3000   // of its different texts; as much again is for texts that were cut to their first clause
 )
 
-// Votes are those of one attempt, of one Kind. The zero value is empty.
+// Votes are those of one attempt, of one kind. The zero value is empty.
 type Votes struct {
 	texts                 map[topic]string
 	known                 map[string]string // the different texts
@@ -81,8 +69,8 @@ func (v *Votes) keep(text string) string {
 	return v.known[text]
 }
 
-// AddTo adds the votes to the counters of a task of the given stage.
-func (v *Votes) AddTo(counters map[string]int64, kind Kind, stage int) {
+// AddTo adds the votes to the tallies of a task of the given stage.
+func (v *Votes) AddTo(counts tally.Counts, kind tally.Kind, stage int) {
 	type group struct {
 		node int
 		text string
@@ -94,32 +82,27 @@ func (v *Votes) AddTo(counters map[string]int64, kind Kind, stage int) {
 	}
 	for g, names := range groups {
 		slices.Sort(names)
-		counters[fmt.Sprintf("%s/%d/%d/%s: %s", kind, stage, g.node, strings.Join(names, ","), g.text)] = 1
+		counts[tally.Key{Kind: kind, Stage: stage, Node: g.node, Topics: strings.Join(names, ","), Text: g.text}] = 1
 	}
 }
 
 // Unanimous returns the most common text of each topic on which all tasks of its stage have voted, and their number.
-// sums are those of the tasks' counters.
-func Unanimous(sums map[string]int64, kind Kind, tasks func(stage int) int) map[string]int64 {
+func Unanimous(sums tally.Counts, kind tally.Kind, tasks func(stage int) int) map[string]int64 {
 	type poll struct {
 		stage int
 		topic topic
 	}
 	polls := map[poll]map[string]int64{} // the number of votes for each text
-	for counter, n := range sums {
-		head, text, _ := strings.Cut(counter, ": ")
-		var p poll
-		var names string
-		//nolint:errcheck // the names may be empty
-		if found, _ := fmt.Sscanf(head, string(kind)+"/%d/%d/%s", &p.stage, &p.topic.node, &names); found < 2 {
+	for key, n := range sums {
+		if key.Kind != kind {
 			continue
 		}
-		for name := range strings.SplitSeq(names, ",") {
-			p.topic.name = name
+		for name := range strings.SplitSeq(key.Topics, ",") {
+			p := poll{key.Stage, topic{key.Node, name}}
 			if polls[p] == nil {
 				polls[p] = map[string]int64{}
 			}
-			polls[p][text] += n
+			polls[p][key.Text] += n
 		}
 	}
 	texts := map[string]int64{}
@@ -149,7 +132,7 @@ func mostCommon(votes map[string]int64) (best string, voters int64) {
 	return best, voters
 }
 
-// Shorten limits the length of a text, and makes it valid UTF-8, as the names of counters must be.
+// Shorten limits the length of a text, and makes it valid UTF-8, as the texts of messages must be.
 func Shorten(text string) string {
 	text = strings.ToValidUTF8(text[:min(len(text), 2*maxBytes)], "\uFFFD")
 	return truncate.Within(text, maxBytes, "...")

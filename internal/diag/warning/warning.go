@@ -1,7 +1,5 @@
-// Package warning carries warnings from attempts to a job's summary. An attempt collects them in a Set, and reports them as
-// counters with reserved names. So they count only if the attempt wins, they are replicated, and workers and masters of any
-// version pass them on. Split takes them out of the job's sums again. This package
-// is not an API.
+// Package warning carries warnings from attempts to a job's summary. An attempt collects them in a Set, and reports
+// them as tallies, so they count only if the attempt wins. This package is not an API.
 package warning
 
 import (
@@ -12,17 +10,16 @@ import (
 	"strings"
 	"sync"
 
+	"fletch/internal/diag/tally"
 	"fletch/internal/diag/vote"
 )
 
-// Masters keep the counters of each task, so what an attempt reports is limited.
+// Masters keep the tallies of each task, so what an attempt reports is limited.
 const (
-	maxOfNode   = 10  // texts of one operator in an attempt
-	maxOfTask   = 100 // texts of all its operators
-	maxOfJob    = 20  // texts that are shown
-	leftOut     = "further warnings were left out"
-	prefix      = string(vote.Warn)
-	plainPrefix = prefix + ": "
+	maxOfNode = 10  // texts of one operator in an attempt
+	maxOfTask = 100 // texts of all its operators
+	maxOfJob  = 20  // texts that are shown
+	leftOut   = "further warnings were left out"
 )
 
 // Set is the warnings of one attempt. The zero value is empty. It is safe for concurrent use.
@@ -71,39 +68,29 @@ func (s *Set) HasVotedToFail() bool {
 	return !s.failures.IsEmpty()
 }
 
-// Counters returns the warnings as counters of a task of the given stage.
-func (s *Set) Counters(stage int) map[string]int64 {
+// Tallies returns the warnings and the votes of a task of the given stage.
+func (s *Set) Tallies(stage int) tally.Counts {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.texts) == 0 && s.votes.IsEmpty() && s.failures.IsEmpty() {
-		return nil
-	}
-	counters := map[string]int64{}
+	counts := tally.Counts{}
 	for text := range s.texts {
-		counters[plainPrefix+text] = 1
+		counts[tally.Key{Kind: tally.Warning, Text: text}] = 1
 	}
 	if s.full {
-		counters[plainPrefix+leftOut] = 1
+		counts[tally.Key{Kind: tally.Warning, Text: leftOut}] = 1
 	}
-	s.votes.AddTo(counters, vote.Warn, stage)
-	s.failures.AddTo(counters, vote.Fail, stage)
-	return counters
+	s.votes.AddTo(counts, tally.VoteToWarn, stage)
+	s.failures.AddTo(counts, tally.VoteToFail, stage)
+	return counts
 }
 
-// Split separates the sums of a job's counters into the real counters and the warnings. The warnings of the most tasks come
-// first. tasks returns the number of tasks of a stage. The counters are nil if sums is.
-func Split(sums map[string]int64, tasks func(stage int) int) (counters map[string]int64, warnings []string) {
-	if sums == nil {
-		return nil, nil
-	}
-	counters = map[string]int64{}
-	texts := vote.Unanimous(sums, vote.Warn, tasks)
-	for name, n := range sums {
-		head, text, ok := strings.Cut(name, ": ")
-		if ok && head == prefix {
-			texts[vote.Shorten(text)] += n
-		} else if !ok || !vote.Warn.Has(head) && !vote.Fail.Has(head) {
-			counters[name] = n
+// Shown returns the warnings in the sums of a job's tallies. Those of the most tasks come first. tasks returns the
+// number of tasks of a stage.
+func Shown(sums tally.Counts, tasks func(stage int) int) (warnings []string) {
+	texts := vote.Unanimous(sums, tally.VoteToWarn, tasks)
+	for key, n := range sums {
+		if key.Kind == tally.Warning {
+			texts[vote.Shorten(key.Text)] += n
 		}
 	}
 	_, more := texts[leftOut]
@@ -112,5 +99,5 @@ func Split(sums map[string]int64, tasks func(stage int) int) (counters map[strin
 	if more || len(warnings) > maxOfJob {
 		warnings = append(warnings[:min(len(warnings), maxOfJob)], leftOut)
 	}
-	return counters, warnings
+	return warnings
 }

@@ -2,33 +2,27 @@ package warning
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
+
+	"fletch/internal/diag/tally"
 )
 
 // summed returns the warnings of a job whose stage 3 has the given tasks.
 func summed(t *testing.T, tasks ...func(s *Set)) []string {
 	t.Helper()
-	own := map[string]int64{"warning: rows": 7, "fletch.warnings: x": 1, "fletch.warning": 2}
-	sums := maps.Clone(own)
+	var sums tally.Counts
 	for _, task := range tasks {
 		var s Set
 		task(&s)
-		for name, n := range s.Counters(3) {
-			sums[name] += n
-		}
+		sums = sums.Add(s.Tallies(3))
 	}
-	counters, warnings := Split(sums, func(stage int) int { return map[int]int{3: len(tasks)}[stage] })
-	if !maps.Equal(counters, own) {
-		t.Errorf("the counters are %v", counters)
-	}
-	return warnings
+	return Shown(sums, func(stage int) int { return map[int]int{3: len(tasks)}[stage] })
 }
 
-func TestSplit(t *testing.T) {
+func TestShown(t *testing.T) {
 	type tasks = []func(*Set)
 	warn := func(texts ...string) func(*Set) {
 		return func(s *Set) {
@@ -74,8 +68,8 @@ func TestLimits(t *testing.T) {
 				s.Vote(false, 0, fmt.Sprint(from+i), "")
 			}
 			s.Add(nodes, "of another operator")
-			if n := len(s.Counters(0)); n > maxOfTask+2 {
-				t.Errorf("an attempt reports %d counters", n)
+			if n := len(s.Tallies(0)); n > maxOfTask+2 {
+				t.Errorf("an attempt reports %d tallies", n)
 			}
 		}
 	}
@@ -101,8 +95,8 @@ func TestManyTopics(t *testing.T) {
 				}
 				s.Vote(false, 0, "a/b, c: d", fmt.Sprint("no {topic}; see ", 300%(structs+1)*(structs-1), strings.Repeat(" ", 500)))
 				size := 0
-				for name := range s.Counters(3) {
-					size += len(name)
+				for key := range s.Tallies(3) {
+					size += len(key.Topics) + len(key.Text)
 				}
 				if size > 8000 {
 					t.Errorf("an attempt reports %d bytes", size)

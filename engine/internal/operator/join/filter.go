@@ -7,7 +7,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/keyed"
-	"fletch/internal/diag/joinrows"
+	"fletch/internal/diag/tally"
 )
 
 // A filter that may pause judges itself after each trialRows records. Testing a key and gathering the records that pass costs up to a
@@ -41,7 +41,7 @@ type keyFilter struct {
 // feed returns the stream that passes on the records that may have a match.
 func (f *keyFilter) feed(to exec.Stream) exec.Stream {
 	f.keyer = f.in.NewKeyer()
-	f.dropped = f.task.CountOf(joinrows.ID{Kind: joinrows.Dropped, Node: f.node, By: f.other})
+	f.dropped = f.task.CountOf(tally.Key{Kind: tally.JoinDropped, Node: f.node, By: f.other})
 	wants := func() []exec.Wanted {
 		if to.Wants == nil {
 			return f.wants()

@@ -9,7 +9,7 @@ import (
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/spill"
 	"fletch/internal/data/batch"
-	"fletch/internal/diag/joinrows"
+	"fletch/internal/diag/tally"
 )
 
 // Probe returns the stream that looks up the records of one input in the other input, which the stage reads as a side input. That must be
@@ -58,7 +58,7 @@ func (l *lookupJoin) wants() (all []exec.Wanted) {
 		streamed := l.task.Program()[l.join.Node].Inputs[1-l.side]
 		for i := 0; l.prober != nil && i < len(l.prober.sets); i++ {
 			wanted := in.Wanted(in.Parts[i], l.prober.sets[i])
-			wanted.Dropped = l.task.CountOf(joinrows.ID{Kind: joinrows.Dropped, Node: streamed, By: l.exchange})
+			wanted.Dropped = l.task.CountOf(tally.Key{Kind: tally.JoinDropped, Node: streamed, By: l.exchange})
 			all = append(all, wanted)
 		}
 	}

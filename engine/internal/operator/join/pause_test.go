@@ -9,7 +9,7 @@ import (
 	"fletch/engine/internal/operator/optest"
 	"fletch/internal/data/batch"
 	"fletch/internal/data/keyset"
-	"fletch/internal/diag/joinrows"
+	"fletch/internal/diag/tally"
 )
 
 // TestFilterPauses filters two clusters of records: the keys of the first are in the set but for one in eight, and those of the second are not.
@@ -32,7 +32,7 @@ func TestFilterPauses(t *testing.T) {
 			for at := 0; at < len(keys); at += exec.VectorRows {
 				s.Consume(exec.NewVector(unsafe.Pointer(&keys[at]), exec.VectorRows))
 			}
-			dropped = *task.JoinRows.Of(joinrows.ID{Kind: joinrows.Dropped, Node: 1, By: 2})
+			dropped = *task.JoinRows.Of(tally.Key{Kind: tally.JoinDropped, Node: 1, By: 2})
 			return nil
 		})
 		if err != nil || dropped != want || passed+dropped != int64(len(keys)) {

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"fletch/engine/exec"
-	"fletch/internal/diag/joinrows"
+	"fletch/internal/diag/tally"
 	"fletch/internal/plan"
 )
 
@@ -23,7 +23,7 @@ func (j *Operator) receive(t *exec.Task, side int, to exec.Stream) exec.Stream {
 		f.in, f.of = j.SharedKeys(exchange, transfer.From)
 		to = f.feed(to)
 	}
-	return counted(to, t.CountOf(joinrows.ID{Kind: joinrows.Input, Node: exchange}))
+	return counted(to, t.CountOf(tally.Key{Kind: tally.JoinInput, Node: exchange}))
 }
 
 // transferSize returns the size of each transfer that a stage has within the join's chain. Together they take the memory of one other
@@ -41,7 +41,7 @@ func (j *Operator) transferSize(s *plan.Stage) filterSize {
 
 // results returns the stream that counts the join's results, and passes them on.
 func (j *Operator) results(t *exec.Task, to exec.Stream) exec.Stream {
-	return counted(to, t.CountOf(joinrows.ID{Kind: joinrows.Results, Node: j.Node}))
+	return counted(to, t.CountOf(tally.Key{Kind: tally.JoinResults, Node: j.Node}))
 }
 
 func counted(to exec.Stream, rows *int64) exec.Stream {

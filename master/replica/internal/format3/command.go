@@ -51,6 +51,7 @@ func (r *Reader) Command(m *api.LogCommand, machine *state.Machine) (*api.LogCom
 	if j := r.byID[jobOf(m)]; j != nil {
 		return j.apply(m, machine)
 	}
+	restoreResult(m.GetCommit().GetResult())
 	return m, nil
 }
 

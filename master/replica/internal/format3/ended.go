@@ -93,6 +93,7 @@ func (j *job) records() ([]*api.SnapshotRecord, error) {
 		return nil, err
 	}
 	j.compactQuarantine()
+	restoreTallies(j.record)
 	j.record.Plan = api.JobPlanOf(p)
 	j.record.Graph = api.GraphOf(plan.Compact(j.graph, maxKeptBytes))
 	records := []*api.SnapshotRecord{{Record: &api.SnapshotRecord_Job_{Job: j.record}}}

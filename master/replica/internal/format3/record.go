@@ -29,6 +29,9 @@ func (r *Reader) Record(m *api.SnapshotRecord) (*api.SnapshotRecord, error) {
 			return nil, r.current.load(m)
 		}
 	}
+	for _, t := range m.GetTasks().GetTasks() {
+		restoreResult(t.GetResult())
+	}
 	return m, nil
 }
 
@@ -40,6 +43,7 @@ func (r *Reader) job(m *api.SnapshotRecord, record *api.SnapshotRecord_Job) (_ *
 	}
 	r.current = nil
 	if record.GetPlan() != nil {
+		restoreTallies(record)
 		return m, nil
 	}
 	if r.current, err = newJob(record); err != nil {
