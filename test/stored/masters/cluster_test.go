@@ -35,11 +35,18 @@ func lockAddresses(t *testing.T) {
 // home gives processes the fixture's own secret, on which its tokens depend.
 func home(t *testing.T) string { return "HOME=" + here(t, "home") }
 
-// start starts a master and a worker in the working directory.
+// layout has the name of a cluster, and the addresses of its master and its worker.
+type layout struct{ name, master, worker string }
+
 func start(t *testing.T) *harness.Cluster {
-	const layout = `{"format": 1, "cluster": %q,
+	return layout{clusterName, masterAddress, workerAddress}.start(t)
+}
+
+// start starts a master and a worker in the working directory.
+func (l layout) start(t *testing.T) *harness.Cluster {
+	const file = `{"format": 1, "cluster": %q,
 		"masters": [{"id": "m1", "address": %q}], "workers": [{"id": "w1", "address": %q}]}`
-	processes := fmt.Appendf(nil, layout, clusterName, masterAddress, workerAddress)
+	processes := fmt.Appendf(nil, file, l.name, l.master, l.worker)
 	harness.Must(t, os.MkdirAll("cluster", 0o700))
 	harness.Must(t, os.WriteFile("cluster/cluster.json", processes, 0o600))
 	size := harness.Size{Masters: 1, Workers: 1, Memory: "1GiB", Slots: 8, Environment: []string{home(t)}}
