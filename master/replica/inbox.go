@@ -9,7 +9,7 @@ import (
 )
 
 // inbox hands the messages of other masters to raft's main goroutine, and to no other. On the way it corrects what
-// hashicorp/raft v1.7.3 would get wrong: see "Receiving messages" in docs/format/raft.md.
+// hashicorp/raft v1.7.3 would get wrong: see "Receiving messages" in docs/internals/replication.md.
 type inbox struct {
 	raft *raft.Raft
 	log  raft.LogStore

@@ -1,6 +1,6 @@
 // Package checks decides which checksums the attempts of a job report. A job's functions may give other records each
 // time that they run, and the checksums show whether the results of two executions fit together. Executors derive the
-// checks from the stages, so these are no part of the logged plan. See docs/format/plan.md#checksums.
+// checks from the stages, so these are no part of the logged plan. See docs/internals/planner.md#checksums.
 package checks
 
 import (
