@@ -58,9 +58,12 @@ fi
 if predates 1.11; then
 	find "$tests" -name '*.go' -exec sed -i 's#"fletch/internal/diag/faulttest"#"fletch/fault/faulttest"#' {} +
 fi
+rm "$tests/masters/earlier_test.go" # it records nothing
 packages=(. masters)
-if predates 1.10; then
+if predates 1.9; then
 	packages=(.)
+fi
+if predates 1.10; then
 	# internal/ is flat there.
 	find "$tests" -name '*.go' -exec sed -i -E 's#"fletch/internal/(sys|diag)/#"fletch/internal/#' {} +
 fi

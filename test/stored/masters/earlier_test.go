@@ -29,7 +29,6 @@ func TestEarlierDirectories(t *testing.T) {
 		"format3-snapshot": {"bf47677548608bba", "127.0.0.1:28185", "127.0.0.1:15253"}, // 1.0
 		"format3-1.7":      {"34183535bd6fd292", "127.0.0.1:15595", "127.0.0.1:26301"},
 		"format3-1.8":      {"6e96cb4c73e5e9c1", "127.0.0.1:24026", "127.0.0.1:31569"},
-		"format3-1.9":      {"test", masterAddress, workerAddress},
 	} {
 		t.Run(name, func(t *testing.T) {
 			description, err := os.ReadFile(filepath.Join(testdata, name+".txt"))

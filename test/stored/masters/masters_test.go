@@ -72,7 +72,7 @@ func TestBackup(t *testing.T) {
 func withFixtures(t *testing.T, test func(t *testing.T, job string)) {
 	lockAddresses(t)
 	job := fletch.Plugin(t, "../../cluster/testdata/jobs/unruly")
-	f := fixture.Fixture{Name: "cluster", Since: "1.10", Write: func(t *testing.T) { write(t, job) }}
+	f := fixture.Fixture{Name: "cluster", Since: "1.9", Write: func(t *testing.T) { write(t, job) }}
 	f.Test(t, func(t *testing.T) { test(t, job) })
 }
 
