@@ -57,20 +57,32 @@ func links(page, text string) (targets []target) {
 // guides are the pages for learning and the how-to pages.
 var guides = []string{"docs/tutorial.md", "docs/cookbook.md", "docs/guide/*.md"}
 
-func TestGuidesAreShort(t *testing.T) {
-	const limit = 25_000
-	words := 0
-	for _, text := range files(t, guides...) {
+// countWords counts the words of the files that match Git pathspecs.
+func countWords(t *testing.T, pathspecs ...string) (words int) {
+	t.Helper()
+	for _, text := range files(t, pathspecs...) {
 		words += len(strings.Fields(text))
 	}
-	if words > limit {
+	return words
+}
+
+func TestGuidesAreShort(t *testing.T) {
+	const limit = 25_000
+	if words := countWords(t, guides...); words > limit {
 		t.Errorf("the guides have %d words, more than %d: move corner cases to docs/reference or to doc comments", words, limit)
+	}
+}
+
+func TestFormatsAreShort(t *testing.T) {
+	const dir, limit = "docs/format", 15_000
+	if words := countWords(t, dir); words > limit {
+		t.Errorf("%s has %d words, more than %d: keep bytes and invariants, and explain the rest in the code", dir, words, limit)
 	}
 }
 
 func TestBenchmarksAreShort(t *testing.T) {
 	const page, limit = "docs/benchmarks.md", 3_500
-	if words := len(strings.Fields(files(t, page)[page])); words > limit {
+	if words := countWords(t, page); words > limit {
 		t.Errorf("%s has %d words, more than %d: leave details to the output of make bench", page, words, limit)
 	}
 }
