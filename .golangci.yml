@@ -65,17 +65,17 @@ linters:
         - pattern: ^(plan\.(Graph\.\w+|Node\b.*|Stage\.(Inputs|Reads))|(plan\.Stage|plan\.Spec|state\.Stage)\.(MakesCalls|Without))$
           msg: the plan describes the stages
         - pattern: ^os\.(Open\w*|Create\w*|Mkdir\w*|Read(File|Dir|link)|WriteFile|Stat|Lstat|SameFile|DirFS|CopyFS)$
-          msg: use internal/sys/vfs
+          msg: use internal/base/sys/vfs
         - pattern: ^os\.(Link|Symlink|Rename|Remove|RemoveAll|Truncate|Chmod|Chown|Lchown|Chtimes)$
-          msg: use internal/sys/vfs
+          msg: use internal/base/sys/vfs
         - pattern: ^(unix|syscall)\.(Open|Creat|Mkdir|Link|Symlink|Readlink|Rename|Unlink|Rmdir|Access|Faccess)(at2?)?$
-          msg: use internal/sys/vfs
+          msg: use internal/base/sys/vfs
         - pattern: ^(unix|syscall)\.(Statx?|[FL]stat(at)?|(C|[FL]c)h(mod|own)(at)?|(T|Ft)runcate|Utime\w*|\w+xattr)$
-          msg: use internal/sys/vfs
+          msg: use internal/base/sys/vfs
         - pattern: ^(unix|syscall)\.(Flock|FcntlFlock|Fsync|Fdatasync|Sync\w*|Getdents|ReadDirent)$
-          msg: use internal/sys/vfs
+          msg: use internal/base/sys/vfs
         - pattern: ^(filepath\.(Walk|WalkDir|Glob|EvalSymlinks)|vfs\.OpenRegularOS|flock\.\w+|durable\.(Read|Write))$
-          msg: use internal/sys/vfs
+          msg: use internal/base/sys/vfs
 
     gocritic:
       disabled-checks:
@@ -125,14 +125,14 @@ linters:
       - linters: [errcheck]
         source: defer .*\.Close\(\)
       - linters: [forbidigo]
-        text: use internal/sys/vfs
-        path-except: ^(internal/(commit|files|coord/lease|submit/rerun)/|format/internal/table(sink)?/)
+        text: use internal/base/sys/vfs
+        path-except: ^(internal/(driver/(commit|rerun)|base/(files|coord/lease))/|format/internal/table(sink)?/)
       - linters: [forbidigo]
-        text: use internal/sys/vfs
-        path: ^internal/files/(object|storagetest)/
+        text: use internal/base/sys/vfs
+        path: ^internal/base/files/(object|storagetest)/
       - linters: [forbidigo]
         text: time arrives as an argument
-        path-except: ^(master/(state|schedule|lead)|internal/(control/planlog|coord/outcome)|test/sim)/
+        path-except: ^(master/(state|schedule|lead)|internal/(driver/control/planlog|base/coord/outcome)|test/sim)/
       - linters: [forbidigo]
         text: the plan describes the stages
         path-except: ^master/(state|schedule)/

@@ -91,10 +91,10 @@ lint: ## Check formatting, the layers, the linters' rules and that go.mod is tid
 		GOWORK=off go mod tidy -diff \
 	); done
 	@linter=$$(GOWORK=off $(GO) tool -modfile=tools/go.mod -n golangci-lint); echo 'lint the POSIX version'; \
-	"$$linter" run --build-tags=fletch_posix ./internal/sys/platform; \
-	GOOS=darwin GOARCH=arm64 "$$linter" run ./internal/sys/platform
+	"$$linter" run --build-tags=fletch_posix ./internal/base/sys/platform; \
+	GOOS=darwin GOARCH=arm64 "$$linter" run ./internal/base/sys/platform
 	@untagged=$$(go list -e -f '{{if .TestGoFiles}}{{.ImportPath}}{{end}}' $(INTEGRATION)); $(GO) list -test -export $$untagged >/dev/null
-	! grep -rnE '^\s*go (func\b|[[:alnum:]_.]+\()' --include='*.go' --exclude='*_test.go' master/state internal/control/planlog master/schedule master/lead test/sim || \
+	! grep -rnE '^\s*go (func\b|[[:alnum:]_.]+\()' --include='*.go' --exclude='*_test.go' master/state internal/driver/control/planlog master/schedule master/lead test/sim || \
 		{ echo 'state, planning, schedule, lead and the simulator start no goroutines'; exit 1; }
 
 # The cap limits the memory that linkers and clusters take.
@@ -108,11 +108,11 @@ TEST = $(GO) test $(EXEC) -count=1 -vet=off -p=$$((2 * $(CORES))) -timeout=30m
 TALLY = -json | $(GO) run -C $(CURDIR) ./test/internal/tally
 
 # The packages of make test. The cluster test is last, so that its build of fletch reuses what the others have compiled.
-CORE = ./shuffle/... ./master/state ./master/schedule ./internal/plan/planner \
-	$(addprefix ./internal/data/,batch decimal frame gather budget mergesort) \
+CORE = ./shuffle/... ./master/state ./master/schedule ./internal/base/plan/planner \
+	$(addprefix ./internal/base/data/,batch decimal frame gather budget mergesort) \
 	./engine/coro ./engine/exec ./engine/internal/hashtable ./engine/internal/operator/... ./engine ./engine/agg \
 	./format/textio ./format/csvio ./format/parquetio ./format/internal/lines ./format/internal/parquet \
-	./master/lead ./test/sim ./internal/sys/vfs/... ./test/runsim/... ./test/smoke
+	./master/lead ./test/sim ./internal/base/sys/vfs/... ./test/runsim/... ./test/smoke
 
 LONG = "$$(sed -n 's/^Test.*/^&$$/p' test/long.txt | paste -sd'|')"
 
@@ -164,7 +164,7 @@ test-purego: ## Run random jobs without assembly and tricks, with checkptr; comp
 	diff "$$digests/ordinary" "$$digests/purego"
 
 # What users can build for macOS.
-PORTABLE = ./cmd/fletch ./client ./local ./engine/... ./format/... ./storage/... ./internal/files/... ./connector/... ./examples/...
+PORTABLE = ./cmd/fletch ./client ./local ./engine/... ./format/... ./storage/... ./internal/base/files/... ./connector/... ./examples/...
 
 # The tag is in GOFLAGS, so that it also applies to the programs and jobs that the tests build.
 POSIX = GOFLAGS="$$GOFLAGS -tags=fletch_posix" $(TEST) -exec=$(CURDIR)/test/without-proc.sh
@@ -174,8 +174,8 @@ NEED_PROC = '^Test(OutputIsSyncedStepByStep|LocalOutputIsSynced|LesserFileSystem
 
 test-posix: ## Compile for macOS, and test the code that it runs on Linux, without /proc; needs namespaces
 	GOOS=darwin GOARCH=arm64 CGO_ENABLED=0 $(GO) build $(PORTABLE)
-	$(POSIX) -short -skip=$(NEED_PROC) ./internal/sys/platform ./internal/sys/vfs/... ./internal/coord/lease \
-		$(addprefix ./internal/files/,localfs tempdir provider pathname dirmerge publish listing jobinput)
+	$(POSIX) -short -skip=$(NEED_PROC) ./internal/base/sys/platform ./internal/base/sys/vfs/... ./internal/base/coord/lease \
+		$(addprefix ./internal/base/files/,localfs tempdir provider pathname dirmerge publish listing jobinput)
 	$(POSIX) -run='^TestTutorial$$|^TestScripts$$/^(kill|run|signal|pipes|look)$$' ./test/cli/manual ./test/cli/running ./test/cli
 
 test-debug: ## Run the short tests of the main module with coverage, and without optimizations, as for a debugger
@@ -199,15 +199,15 @@ race-core: ## Run the tests of the concurrent core with the race detector; insta
 	$(TOGETHER) race-cluster race-services
 
 race-cluster:
-	$(RACE) -p=$$(nproc) -tags=integration -skip=$(BULK) ./worker ./master ./master/replica ./worker/attempt ./shuffle/... ./engine/coro ./internal/data/budget ./client \
-		./serve ./internal/coord/queue ./format/arrowio/internal/pool
+	$(RACE) -p=$$(nproc) -tags=integration -skip=$(BULK) ./worker ./master ./master/internal/replica ./worker/attempt ./shuffle/... ./engine/coro ./internal/base/data/budget ./client \
+		./internal/cluster/serve ./internal/base/coord/queue ./format/arrowio/internal/pool
 
 # The names of the tests in some files, as a pattern for -run.
 TESTS_IN = "^($$(grep -ohP '^func \KTest\w+' $(1) | sort -u | paste -sd'|'))$$"
 
 race-services: engine/call_test.go connector/postgres/locks_test.go
-	@$(RACE) -p=1 -skip=$(BULK) -run $(call TESTS_IN,engine/call*_test.go internal/coord/ratelimit/*_test.go) ./engine ./internal/coord/ratelimit
-	$(RACE) -p=1 -skip=$(BULK) ./worker/internal/saved ./internal/commit/steps ./engine/httpcall ./connector ./connector/connectortest
+	@$(RACE) -p=1 -skip=$(BULK) -run $(call TESTS_IN,engine/call*_test.go internal/base/coord/ratelimit/*_test.go) ./engine ./internal/base/coord/ratelimit
+	$(RACE) -p=1 -skip=$(BULK) ./worker/internal/saved ./internal/driver/commit/steps ./engine/httpcall ./connector ./connector/connectortest
 	@$(RACE) -tags=integration -run $(call TESTS_IN,connector/postgres/locks_test.go) ./connector/postgres
 
 safeguards: ## Show for each safeguard which test fails without it
@@ -276,7 +276,7 @@ soak: ## Run the randomized tests for several hours, with a new seed: RUN=kills,
 	$(if $(filter real-stores,$(RUNS)),test/install-tools.sh stores && go test -tags=stores ./test/stores -count=1 -vet=off -timeout=0 -v)
 	$(if $(filter arm64,$(RUNS)),test/install-tools.sh qemu && go test -tags=soak ./test/arm64 -count=1 -vet=off -timeout=0 -v)
 	$(if $(filter arm64,$(RUNS)),@$(ON_ARM64) -short -skip=$(LONG)$(SECCOMP) $(filter-out ./test/smoke,$(CORE)) ./engine/internal/getter $(TALLY))
-	$(if $(filter newest-go,$(RUNS)),$(NEWEST_GO) FLETCH_TEST_SEED=1 $(TEST) $(CORE) ./internal/data/convert ./format/internal/form ./format/internal/jsontext ./format/jsonio ./connector)
+	$(if $(filter newest-go,$(RUNS)),$(NEWEST_GO) FLETCH_TEST_SEED=1 $(TEST) $(CORE) ./internal/base/data/convert ./format/internal/form ./format/internal/jsontext ./format/jsonio ./connector)
 	$(if $(filter properties,$(RUNS)),RAPID_CHECKS=1000 go test -count=1 -vet=off -timeout=0 \
 		$$(git grep -lE 'pgregory.net/rapid|fletch/test/seed' -- '*_test.go' ':!test' ':!bench' ':!local' | xargs dirname | sort -u | sed 's|^|./|'))
 

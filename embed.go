@@ -15,9 +15,9 @@ import (
 // and their data, so whatever reads Sources skips them.
 //
 //go:embed go.mod go.sum LICENSE embed.go version.go
-//go:embed api client connector engine fault format internal local plugins report shuffle storage
-//go:embed master/journal master/schedule master/state master/view
-//go:embed worker/attempt worker/confine worker/executor worker/internal cmd/executor/*.go cmd/internal
+//go:embed client connector engine fault format local report shuffle storage
+//go:embed internal/base internal/driver internal/cluster/api internal/cluster/plugins internal/cluster/submit
+//go:embed master/schedule master/state worker/attempt worker/executor worker/internal cmd/executor/*.go cmd/internal
 var Sources embed.FS
 
 // Dir returns the directory that the sources were compiled in; none if the build left it out, as -trimpath does.

@@ -67,7 +67,7 @@ func TestUnpackWritesOnlySources(t *testing.T) {
 		"format/csvio/marks_amd64.s": true,
 		"engine/example_test.go":     false,
 		"cmd/internal/open/testdata": false,
-		"api/fletch/v1/graph.proto":  false,
+		"internal/cluster/api/fletch/v1/graph.proto": false,
 	} {
 		if _, err := fs.Stat(Sources, name); err != nil {
 			t.Fatal(err)

@@ -10,7 +10,7 @@ import (
 
 	"google.golang.org/grpc"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // Backup returns a backup of the masters' state, as docs/guide/recover.md describes it. user is as for Cancel.

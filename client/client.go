@@ -22,8 +22,8 @@ import (
 
 	"google.golang.org/grpc"
 
-	"fletch/api"
-	"fletch/internal/auth/trust"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/cluster/api"
 )
 
 // Config says where the cluster is.

@@ -16,10 +16,10 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
-	"fletch/internal/auth/trust"
-	"fletch/internal/coord/jobid"
-	"fletch/internal/plan"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/base/coord/jobid"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
 	"fletch/report"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/cluster/api"
 )
 
 // Status describes a cluster as one of its masters sees it. Only the leader knows workers and jobs.

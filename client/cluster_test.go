@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 func TestLabelsInJSON(t *testing.T) {

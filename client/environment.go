@@ -14,9 +14,9 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/submit/jobfiles"
+	"fletch/internal/cluster/api"
+	"fletch/internal/cluster/submit/jobfiles"
 )
 
 // environment returns the job's variables and secrets. It is nil if the job has neither these nor files.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // TestSecretsNeedEncryption submits to a master that does not encrypt, and that would accept the job.

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"fletch/internal/files/pathname"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/pathname"
+	"fletch/internal/base/plan"
 )
 
 // saveEvery is the most rounds of a loop that a lost worker costs.

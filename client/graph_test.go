@@ -3,7 +3,7 @@ package client
 import (
 	"testing"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 func TestRunOfSubmission(t *testing.T) {

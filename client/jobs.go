@@ -10,11 +10,11 @@ import (
 
 	"google.golang.org/grpc"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/coord/backoff"
-	"fletch/internal/plan"
-	"fletch/internal/render"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
+	"fletch/internal/driver/render"
 	"fletch/report"
 )
 

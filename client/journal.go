@@ -9,9 +9,9 @@ import (
 	"net/http"
 	"time"
 
-	"fletch/api"
-	"fletch/internal/auth/trust"
-	"fletch/internal/coord/backoff"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/cluster/api"
 )
 
 // Journal returns what has happened to a job, as lines of JSON: its journal, and what it has logged so far. docs/format/journal.md has the

@@ -10,9 +10,9 @@ import (
 
 	"google.golang.org/grpc"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/coord/backoff"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/cluster/api"
 )
 
 // NoLeaderError means that no leading master was found within the timeout.

@@ -7,7 +7,7 @@ import (
 	"io"
 	"os"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // HasPlugin reports whether the cluster has the plugin or program with a SHA-256.

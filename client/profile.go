@@ -5,7 +5,7 @@ import (
 	"encoding/base64"
 	"fmt"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // maxProfilesBytes limits the profiles of all workers together.

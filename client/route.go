@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/cluster/api"
 )
 
 // route is how calls reach the leader.

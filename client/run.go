@@ -7,13 +7,13 @@ import (
 	"os"
 	"path/filepath"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/auth/mask"
-	"fletch/internal/submit/describe"
-	"fletch/internal/submit/rerun"
-	"fletch/internal/submit/upload"
-	"fletch/plugins"
+	"fletch/internal/base/auth/mask"
+	"fletch/internal/cluster/api"
+	"fletch/internal/cluster/plugins"
+	"fletch/internal/cluster/submit/describe"
+	"fletch/internal/cluster/submit/upload"
+	"fletch/internal/driver/rerun"
 	"fletch/report"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // Token lets a person or program use a cluster. Its secret is known only to its user.

@@ -3,7 +3,7 @@ package client
 import (
 	"context"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 	"fletch/report"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"fletch/api"
-	"fletch/internal/coord/backoff"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/cluster/api"
 )
 
 // A submission that takes longer than waitingAfter asks the leader why, every waitingInterval.

@@ -9,7 +9,7 @@ import (
 
 	"google.golang.org/grpc"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // listingMaster gives its reasons in turn, and then knows the submission no more.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // zone returns this process's time zone, as package time finds it, in the form of plan.Graph.Zone.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 func TestZone(t *testing.T) {

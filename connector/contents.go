@@ -3,7 +3,7 @@ package connector
 import (
 	"context"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Contents says whether a sink's destination has committed records, whoever wrote them.

@@ -11,7 +11,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Permanent marks an error that another try would not fix, such as a missing table or a wrong password. It returns nil if err is nil.

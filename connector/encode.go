@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"reflect"
 
-	"fletch/internal/data/convert"
+	"fletch/internal/base/data/convert"
 )
 
 // MarshalJSON is json.Marshal, but fails if a string is not UTF-8. Package json would silently replace its bytes.

@@ -15,7 +15,7 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // A batch ends after batchRows records or batchBytes. Records are encoded and decoded up to vectorRows at a time.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"fletch/engine/exec"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Redo describes the records that a job with --redo or --rebuild replaces.

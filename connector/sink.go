@@ -15,8 +15,8 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/exec"
-	"fletch/internal/data/batch"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/plan"
 )
 
 // Sink writes records of type T in two phases. Each attempt of a task stages its records where readers don't see them, and returns a receipt

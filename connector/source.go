@@ -10,8 +10,8 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/exec"
-	"fletch/internal/data/batch"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/plan"
 )
 
 // Source reads records of type T. Values of type S describe its splits, and are stored as JSON.

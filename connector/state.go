@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"fletch/engine/exec"
-	"fletch/internal/coord/lease"
-	"fletch/internal/plan"
+	"fletch/internal/base/coord/lease"
+	"fletch/internal/base/plan"
 )
 
 // Effect is what a sink's commit does to the records of earlier jobs.

@@ -14,7 +14,7 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // transfer is the task's end of a call of Sink.Write, which runs on its own goroutine from the first batch on, and is one batch behind the task.

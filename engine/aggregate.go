@@ -11,9 +11,9 @@ import (
 	"fletch/engine/internal/fold"
 	"fletch/engine/internal/operator/aggregate"
 	"fletch/engine/internal/operator/check"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/layout"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/layout"
+	"fletch/internal/base/plan"
 )
 
 // Aggregator folds the values of a key into an accumulator of type A, and the accumulator into a result. The zero value of A is the empty

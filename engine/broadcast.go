@@ -6,9 +6,9 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/clone"
-	"fletch/internal/data/convert"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/clone"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/base/plan"
 )
 
 // Broadcast calls f with each record of in and with all records of small, in the order of small's parts. It returns everything that f

@@ -14,7 +14,7 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/agg"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 	"fletch/local"
 )
 

@@ -12,8 +12,8 @@ import (
 	"fletch/engine/internal/operator/call"
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/sorting"
-	"fletch/internal/data/clone"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/clone"
+	"fletch/internal/base/plan"
 )
 
 // Call applies a function that waits for a service to each record, many records at once. It returns the results in the order of the input,

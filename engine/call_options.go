@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"fletch/engine/internal/operator/call"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // CallOptions says how a Call makes its calls for requests of type T. A zero field takes its default.

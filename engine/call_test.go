@@ -30,7 +30,7 @@ import (
 	"fletch/engine/internal/operator/call"
 	"fletch/format/arrowio"
 	"fletch/format/textio"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 	"fletch/local"
 	"fletch/report"
 )

@@ -10,7 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Checkpoint returns the records of in, in their order, after it has stored them in the job's checkpoint directory. If the job fails, the

@@ -6,7 +6,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/internal/callsite"
-	"fletch/internal/data/convert"
+	"fletch/internal/base/data/convert"
 )
 
 // RegisterCodec says how values of type T are stored: as values of type S, which is any type that a record can have. Use it for a type

@@ -3,7 +3,7 @@ package engine
 import (
 	"time"
 
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // Date is a day of the calendar, without a time of day or a zone. It takes four bytes. Text formats write it as 2026-05-01, and Parquet and

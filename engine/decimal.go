@@ -1,6 +1,6 @@
 package engine
 
-import "fletch/internal/data/decimal"
+import "fletch/internal/base/data/decimal"
 
 // Decimal is an exact number with at most 38 digits, such as an amount of money. P is the number of decimal places. Declare an alias for
 // each type that a job needs:
@@ -9,7 +9,7 @@ import "fletch/internal/data/decimal"
 //
 // The methods Add, Sub, Neg and Times (by an integer) are exact, and so is the function MulExact. The methods Mul and Div round each result to
 // the places of their receiver. Compare with Less, Cmp, Sign or ==. A result with too many digits panics, which fails the job. For all
-// methods, see go doc fletch/internal/data/decimal.Decimal.
+// methods, see go doc fletch/internal/base/data/decimal.Decimal.
 type Decimal[P Places] = decimal.Decimal[P]
 
 // Places is the number of decimal places of a Decimal, from 0 to 38. For a number that this package lacks, declare a type:

@@ -23,7 +23,7 @@ import (
 	"fletch/engine/agg"
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 	"fletch/local"
 )
 

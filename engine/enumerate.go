@@ -5,7 +5,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/sequence"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Enumerate pairs each record with its position in the dataset: 0, 1, 2 and so on, across all parts. No function runs twice for it. Directly

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"fletch/engine"
-	"fletch/internal/plan"
-	"fletch/internal/plan/planner"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/plan/planner"
 )
 
 // graphTo returns the graph of a job that writes a dataset. The sink is its last node.

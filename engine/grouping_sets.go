@@ -9,8 +9,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/fold"
 	"fletch/engine/internal/operator/aggregate"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/layout"
 )
 
 // groupingSets returns the results of all grouping sets of a summary. If the aggregates allow it, each set merges the accumulators of the

@@ -15,8 +15,8 @@ import (
 	"fletch/engine"
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/data/batch"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/plan"
 	"fletch/local"
 )
 

@@ -6,7 +6,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Convergence says how a loop has ended.

@@ -17,8 +17,8 @@ import (
 	"fletch/engine/internal/callsite"
 	"fletch/engine/internal/operator/call"
 	"fletch/fault"
-	"fletch/internal/plan"
-	"fletch/internal/text/truncate"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/text/truncate"
 )
 
 // Job is a graph of datasets. One goroutine builds it, and it does not change afterwards.

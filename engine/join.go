@@ -10,8 +10,8 @@ import (
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/operator/join"
 	"fletch/engine/internal/operator/keyed"
-	"fletch/internal/data/batch"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/plan"
 )
 
 // joinKind says which records of a join make results.

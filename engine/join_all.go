@@ -11,8 +11,8 @@ import (
 	"fletch/engine/internal/callsite"
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/operator/multijoin"
-	"fletch/internal/plan"
-	"fletch/internal/text/truncate"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/text/truncate"
 )
 
 // JoinAll is the inner join of several datasets, in an order that Fletch chooses. A result has a field for each input, with one of its records:

@@ -10,8 +10,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/operator/multijoin"
-	"fletch/internal/data/batch"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/plan"
 )
 
 // joinedInput is an Input whose field has been found in the result.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"fletch/engine"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 	"fletch/local"
 )
 

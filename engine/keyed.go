@@ -11,8 +11,8 @@ import (
 	"fletch/engine/internal/operator/group"
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/keyed"
-	"fletch/internal/data/batch"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/plan"
 )
 
 // KV is a key with a value, in the fields Key and Value.

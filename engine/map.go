@@ -9,8 +9,8 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/getter"
-	"fletch/internal/data/clone"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/clone"
+	"fletch/internal/base/plan"
 )
 
 // narrow adds an operator that works on each record separately. Order says what it does about the order of records. A wrong value can lose

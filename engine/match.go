@@ -10,7 +10,7 @@ import (
 
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/operator/join"
-	"fletch/internal/data/clone"
+	"fletch/internal/base/data/clone"
 )
 
 // Match is the condition of a join: at least one Equal, and any number of If, combined by And.

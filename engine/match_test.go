@@ -13,7 +13,7 @@ import (
 
 	"fletch/engine"
 	"fletch/fault"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 	"fletch/test/seed"
 )
 

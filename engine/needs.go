@@ -6,7 +6,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/callsite"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Needs is what tasks ask of the worker that runs them.

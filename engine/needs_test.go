@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"fletch/engine"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 func onGPU[T any](d engine.Dataset[T]) engine.Dataset[T] {

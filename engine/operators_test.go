@@ -8,7 +8,7 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/agg"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // nodeOf returns the node that computes a dataset.

@@ -12,9 +12,9 @@ import (
 	"fletch/engine/internal/operator/aggregate"
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/sorting"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/convert"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/base/plan"
 )
 
 // Order is one of the criteria by which records are sorted: see Asc and Desc.

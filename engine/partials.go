@@ -10,8 +10,8 @@ import (
 	"fletch/engine/internal/operator/aggregate"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/quantile"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/layout"
 )
 
 // partials computes a summary of which some states need all values at once. An accumulator with all values would have to fit into memory.

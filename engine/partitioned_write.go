@@ -12,8 +12,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/sorting"
 	"fletch/fault"
-	"fletch/internal/data/batch"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/plan"
 )
 
 // toPartitions is a partitioned write: records with the same values in some columns go to one directory, such as country=DE.

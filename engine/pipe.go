@@ -7,7 +7,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/pipe"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Pipe writes each record as a line to the standard input of a program, and returns the lines of its standard output, as Hadoop Streaming

@@ -5,7 +5,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Process calls f for each record, together with the task that runs it. Use it for everything that can fail, count or log. It returns what

@@ -6,7 +6,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/callsite"
-	"fletch/internal/data/budget"
+	"fletch/internal/base/data/budget"
 )
 
 // Resource is a value that all functions of a job share within a process: a client, a pool of connections, a model. They use it

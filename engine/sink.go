@@ -12,8 +12,8 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/callsite"
-	"fletch/internal/data/batch"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/plan"
 )
 
 // Writer encodes the batches of one part of a sink; see exec.Writer.

@@ -5,7 +5,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/sequence"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // toSizedFiles writes files with a size, a number of rows or a count, whichever tasks have made their records. The records are kept until all

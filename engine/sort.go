@@ -7,7 +7,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/sorting"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // SortBy returns the records in the given order: SortBy(orders, Desc(amount), Asc(name)). The order is total: all records of a partition,

@@ -11,9 +11,9 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/layout"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/layout"
+	"fletch/internal/base/plan"
 )
 
 // Reader yields the batches of one split of a source. See exec.Source for their ownership.

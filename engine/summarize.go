@@ -13,7 +13,7 @@ import (
 	"fletch/engine/internal/fold"
 	"fletch/engine/internal/operator/aggregate"
 	"fletch/engine/internal/operator/keyed"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // Summarize computes several aggregates in one pass, as SQL's GROUP BY does. It returns a record for each key, or exactly one record if there

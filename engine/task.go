@@ -8,7 +8,7 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/engine/exec"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Task gives a function access to the attempt that runs it. It is passed to functions that can fail, count or log. It is valid until the

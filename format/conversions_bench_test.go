@@ -10,9 +10,9 @@ import (
 	"fletch/engine"
 	"fletch/format/arrowio"
 	"fletch/format/parquetio"
-	"fletch/internal/data/batch"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/probe"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/driver/probe"
 )
 
 // conversion measures how fast both readers turn a column of S into a column of D. Most values are distinct, so Parquet has no dictionary.

@@ -17,10 +17,10 @@ import (
 	"fletch/engine"
 	"fletch/format/arrowio"
 	"fletch/format/parquetio"
-	"fletch/internal/data/batch"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
-	"fletch/internal/probe"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/probe"
 )
 
 // tableRows is the number of rows that testdata/generate.py writes.

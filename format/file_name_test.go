@@ -24,8 +24,8 @@ import (
 	"fletch/format/sink"
 	"fletch/format/source"
 	"fletch/format/textio"
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/objecttest"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/objecttest"
 	"fletch/local"
 )
 

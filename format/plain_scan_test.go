@@ -12,7 +12,7 @@ import (
 	"fletch/format/iceberg"
 	"fletch/format/parquetio"
 	"fletch/format/source"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // grade has methods, which only the natural form calls.

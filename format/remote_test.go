@@ -17,7 +17,7 @@ import (
 	"fletch/format/jsonio"
 	"fletch/format/parquetio"
 	"fletch/format/textio"
-	"fletch/internal/files/object/objecttest"
+	"fletch/internal/base/files/object/objecttest"
 	"fletch/local"
 )
 

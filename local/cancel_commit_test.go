@@ -11,7 +11,7 @@ import (
 	"fletch/connector"
 	"fletch/engine"
 	"fletch/fault"
-	"fletch/internal/render"
+	"fletch/internal/driver/render"
 )
 
 // TestCancelAfterRollback cancels a job whose commit waits for a lock. Its parent process must learn that nothing is published.

@@ -1,8 +1,8 @@
 package local
 
 import (
-	"fletch/internal/data/budget"
-	"fletch/internal/sys/machine"
+	"fletch/internal/base/data/budget"
+	"fletch/internal/base/sys/machine"
 	"fletch/worker/attempt"
 )
 

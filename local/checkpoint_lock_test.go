@@ -3,8 +3,8 @@ package local
 import (
 	"testing"
 
-	"fletch/internal/plan"
-	"fletch/internal/sys/flock/flocktest"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/sys/flock/flocktest"
 )
 
 func TestCheckpointsUnlockDuringFork(t *testing.T) {

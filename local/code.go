@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/internal/sys/platform"
-	"fletch/internal/sys/vfs"
+	"fletch/internal/base/sys/platform"
+	"fletch/internal/base/sys/vfs"
 )
 
 // headBytes is how much of a program or a plugin has its build ID.

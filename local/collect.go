@@ -13,12 +13,12 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/frame"
-	"fletch/internal/files/publish"
-	"fletch/internal/plan"
-	"fletch/internal/submit/rerun"
-	"fletch/internal/text/terminal"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/frame"
+	"fletch/internal/base/files/publish"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/text/terminal"
+	"fletch/internal/driver/rerun"
 )
 
 // Collect computes a dataset in this process, with the default configuration. It returns the records in the order of

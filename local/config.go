@@ -12,14 +12,14 @@ import (
 	"strconv"
 	"time"
 
-	"fletch/internal/auth/mask"
-	"fletch/internal/files/tempdir"
-	"fletch/internal/plan"
-	"fletch/internal/render"
-	"fletch/internal/submit/rerun"
-	"fletch/internal/sys/machine"
-	"fletch/internal/text/terminal"
-	"fletch/internal/text/units"
+	"fletch/internal/base/auth/mask"
+	"fletch/internal/base/files/tempdir"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/sys/machine"
+	"fletch/internal/base/text/terminal"
+	"fletch/internal/base/text/units"
+	"fletch/internal/driver/render"
+	"fletch/internal/driver/rerun"
 )
 
 // Config says how jobs run. A zero field takes its default.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"fletch/internal/text/spelling"
+	"fletch/internal/base/text/spelling"
 )
 
 func TestParseSize(t *testing.T) {

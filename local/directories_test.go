@@ -13,8 +13,8 @@ import (
 	"fletch/format/jsonio"
 	"fletch/format/sink"
 	"fletch/format/textio"
-	"fletch/internal/data/batch"
-	"fletch/internal/diag/faulttest"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/diag/faulttest"
 	"fletch/local"
 )
 

@@ -13,12 +13,12 @@ import (
 	"fletch/format/jsonio"
 	"fletch/format/sink"
 	option "fletch/format/source"
-	"fletch/internal/files/listing"
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/objecttest"
-	"fletch/internal/files/provider"
-	"fletch/internal/files/publish"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/listing"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/objecttest"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/files/publish"
+	"fletch/internal/base/plan"
 	"fletch/local"
 )
 

@@ -20,7 +20,7 @@ import (
 	"fletch/format/parquetio"
 	"fletch/format/sink"
 	"fletch/format/textio"
-	"fletch/internal/diag/faulttest"
+	"fletch/internal/base/diag/faulttest"
 	"fletch/local"
 )
 

@@ -4,7 +4,7 @@ import (
 	"flag"
 	"fmt"
 
-	"fletch/internal/text/spelling"
+	"fletch/internal/base/text/spelling"
 )
 
 // Parse parses the arguments of a job that takes only flags. Package flag stops at the first argument that is not a

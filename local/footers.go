@@ -6,8 +6,8 @@ import (
 	"strings"
 	"sync"
 
-	"fletch/internal/files/provider"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/plan"
 )
 
 // fetchFooters starts to fetch the footer of the first file of each source that is read in blocks from an object store. The store keeps

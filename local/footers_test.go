@@ -7,9 +7,9 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"fletch/internal/files/object/objecttest"
-	"fletch/internal/files/provider"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/object/objecttest"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/plan"
 )
 
 // webServer is a provider that is remote, but no store.

@@ -3,7 +3,7 @@ package local
 import (
 	"slices"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 	"fletch/master/state"
 	"fletch/worker/attempt"
 )

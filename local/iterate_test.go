@@ -12,7 +12,7 @@ import (
 
 	"fletch/engine"
 	"fletch/format/textio"
-	"fletch/internal/render"
+	"fletch/internal/driver/render"
 	"fletch/local"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"fletch/engine"
 	"fletch/format/parquetio"
+	"fletch/internal/driver/control/journal"
 	"fletch/local"
-	"fletch/master/journal"
 	"fletch/report"
 )
 

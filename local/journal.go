@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/auth/mask"
-	"fletch/internal/text/logtext"
-	"fletch/master/journal"
+	"fletch/internal/base/auth/mask"
+	"fletch/internal/base/text/logtext"
+	"fletch/internal/driver/control/journal"
 	"fletch/master/state"
 	"fletch/report"
 )

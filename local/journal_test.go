@@ -9,8 +9,8 @@ import (
 
 	"fletch/engine"
 	"fletch/format/csvio"
+	"fletch/internal/driver/control/journal"
 	"fletch/local"
-	"fletch/master/journal"
 )
 
 // A job fails while one of its tasks has finished and another one waits. The journal has all three, and what the first one has counted.

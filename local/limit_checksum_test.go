@@ -10,7 +10,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/format/fileio"
 	input "fletch/format/source"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 	"fletch/local"
 )
 

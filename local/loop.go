@@ -13,9 +13,9 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/fault"
-	"fletch/internal/control/advice"
-	"fletch/internal/control/planlog"
-	"fletch/internal/sys/machine"
+	"fletch/internal/base/sys/machine"
+	"fletch/internal/driver/control/advice"
+	"fletch/internal/driver/control/planlog"
 	"fletch/master/schedule"
 	"fletch/master/state"
 	"fletch/report"

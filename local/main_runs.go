@@ -13,9 +13,9 @@ import (
 	"strings"
 
 	"fletch/engine"
-	"fletch/internal/auth/mask"
-	"fletch/internal/render"
-	"fletch/internal/text/terminal"
+	"fletch/internal/base/auth/mask"
+	"fletch/internal/base/text/terminal"
+	"fletch/internal/driver/render"
 	"fletch/report"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"fletch/fault"
-	"fletch/internal/files/publish"
+	"fletch/internal/base/files/publish"
 )
 
 func TestClosedPipeHidesNoOtherError(t *testing.T) {

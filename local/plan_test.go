@@ -17,7 +17,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/exec"
 	"fletch/format/textio"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 	"fletch/local"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"fletch/engine"
 	"fletch/fault"
-	"fletch/internal/diag/faulttest"
+	"fletch/internal/base/diag/faulttest"
 	"fletch/local"
 )
 

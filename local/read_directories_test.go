@@ -16,8 +16,8 @@ import (
 	"fletch/format/parquetio"
 	"fletch/format/sink"
 	sourceopt "fletch/format/source"
-	"fletch/internal/data/batch"
-	"fletch/internal/diag/faulttest"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/diag/faulttest"
 	"fletch/local"
 )
 

@@ -14,7 +14,7 @@ import (
 	"fletch/format/parquetio"
 	sourceopt "fletch/format/source"
 	"fletch/format/textio"
-	"fletch/internal/diag/faulttest"
+	"fletch/internal/base/diag/faulttest"
 	"fletch/local"
 )
 

@@ -19,9 +19,9 @@ import (
 	"fletch/format/sink"
 	option "fletch/format/source"
 	"fletch/format/textio"
-	"fletch/internal/files/consumed"
-	"fletch/internal/files/ledger"
-	"fletch/internal/files/manifest"
+	"fletch/internal/base/files/consumed"
+	"fletch/internal/base/files/ledger"
+	"fletch/internal/base/files/manifest"
 	"fletch/local"
 )
 

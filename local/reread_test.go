@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"fletch/fault"
-	"fletch/internal/diag/faulttest"
+	"fletch/internal/base/diag/faulttest"
 	"fletch/local"
 )
 

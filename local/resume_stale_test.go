@@ -19,7 +19,7 @@ import (
 	"fletch/engine"
 	"fletch/format/csvio"
 	"fletch/format/textio"
-	"fletch/internal/files/provider"
+	"fletch/internal/base/files/provider"
 	"fletch/local"
 	"fletch/report"
 	_ "fletch/storage/https"

@@ -18,7 +18,7 @@ import (
 	"fletch/engine"
 	"fletch/format/csvio"
 	"fletch/format/textio"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 	"fletch/local"
 	"fletch/report"
 	"fletch/test/seed"

@@ -7,7 +7,7 @@ import (
 
 	"fletch/engine"
 	"fletch/fault"
-	"fletch/internal/auth/mask"
+	"fletch/internal/base/auth/mask"
 	"fletch/report"
 	"fletch/shuffle"
 	"fletch/worker/attempt"

@@ -8,10 +8,10 @@ import (
 
 	"fletch/engine"
 	"fletch/fault"
-	"fletch/internal/commit/steps"
-	"fletch/internal/coord/jobid"
-	"fletch/internal/plan"
-	"fletch/internal/submit/rerun"
+	"fletch/internal/base/coord/jobid"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/commit/steps"
+	"fletch/internal/driver/rerun"
 	"fletch/report"
 )
 

@@ -9,10 +9,10 @@ import (
 	"syscall"
 
 	"fletch/engine"
-	"fletch/internal/auth/mask"
-	"fletch/internal/files/pathname"
-	"fletch/internal/files/publish"
-	"fletch/internal/files/tempdir"
+	"fletch/internal/base/auth/mask"
+	"fletch/internal/base/files/pathname"
+	"fletch/internal/base/files/publish"
+	"fletch/internal/base/files/tempdir"
 )
 
 // StatusEnv names the variable that holds the number of a file descriptor. Main writes to it what the parent process needs to know if this

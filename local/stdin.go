@@ -12,11 +12,11 @@ import (
 	"golang.org/x/term"
 
 	"fletch/fault"
-	"fletch/internal/commit/steps"
-	"fletch/internal/coord/outcome"
-	"fletch/internal/files/jobinput"
-	"fletch/internal/files/provider"
-	"fletch/internal/plan"
+	"fletch/internal/base/coord/outcome"
+	"fletch/internal/base/files/jobinput"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/commit/steps"
 )
 
 // stdinUse lets only one job read standard input. A second one would silently find it empty.

@@ -17,12 +17,12 @@ import (
 
 	"fletch/engine"
 	"fletch/fault"
-	"fletch/internal/coord/backoff"
-	"fletch/internal/files/partfile"
-	"fletch/internal/files/publish"
-	"fletch/internal/plan"
-	"fletch/internal/render"
-	"fletch/internal/text/terminal"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/base/files/partfile"
+	"fletch/internal/base/files/publish"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/text/terminal"
+	"fletch/internal/driver/render"
 )
 
 var (

@@ -11,15 +11,15 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/auth/mask"
-	_ "fletch/internal/commit/dirclient" // commits outputs by manifest
-	"fletch/internal/commit/steps"
-	"fletch/internal/control/planlog"
-	"fletch/internal/coord/backoff"
-	"fletch/internal/coord/outcome"
-	"fletch/internal/files/publish"
-	"fletch/internal/plan"
-	"fletch/internal/text/terminal"
+	"fletch/internal/base/auth/mask"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/base/coord/outcome"
+	"fletch/internal/base/files/publish"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/text/terminal"
+	_ "fletch/internal/driver/commit/dirclient" // commits outputs by manifest
+	"fletch/internal/driver/commit/steps"
+	"fletch/internal/driver/control/planlog"
 	"fletch/master/state"
 )
 

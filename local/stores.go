@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"fletch/internal/auth/mask"
-	"fletch/internal/coord/backoff"
-	"fletch/internal/diag/outage"
+	"fletch/internal/base/auth/mask"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/base/diag/outage"
 	"fletch/master/state"
 )
 

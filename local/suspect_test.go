@@ -18,7 +18,7 @@ import (
 	"fletch/format/fileio"
 	"fletch/format/parquetio"
 	input "fletch/format/source"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 	"fletch/local"
 )
 

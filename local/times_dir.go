@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"fletch/engine"
-	"fletch/internal/files/pathname"
-	"fletch/internal/plan"
-	"fletch/internal/submit/rerun"
+	"fletch/internal/base/files/pathname"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/rerun"
 )
 
 // findTimesDir returns the plan.RunSpec.TimesDir of a run, and the job to run in place of the given one.

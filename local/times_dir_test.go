@@ -13,7 +13,7 @@ import (
 	"fletch/engine"
 	"fletch/fault"
 	"fletch/format/textio"
-	"fletch/internal/diag/faulttest"
+	"fletch/internal/base/diag/faulttest"
 	"fletch/local"
 	"fletch/report"
 )

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"fletch/internal/auth/mask"
-	"fletch/internal/files/provider"
+	"fletch/internal/base/auth/mask"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/driver/control/view"
 	"fletch/master/state"
-	"fletch/master/view"
 	"fletch/report"
 )
 

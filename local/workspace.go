@@ -8,8 +8,8 @@ import (
 	"syscall"
 
 	"fletch/fault"
-	"fletch/internal/files/tempdir"
-	"fletch/internal/sys/vfs"
+	"fletch/internal/base/files/tempdir"
+	"fletch/internal/base/sys/vfs"
 )
 
 // lockCheckpoints keeps other processes of this machine out of the job's checkpoint directory, because each would remove the other's pieces.

@@ -7,11 +7,11 @@ import (
 	"sync"
 	"time"
 
-	"fletch/internal/control/advice"
-	"fletch/master/archive"
-	"fletch/master/journal"
+	"fletch/internal/driver/control/advice"
+	"fletch/internal/driver/control/journal"
+	"fletch/internal/driver/control/view"
+	"fletch/master/internal/archive"
 	"fletch/master/state"
-	"fletch/master/view"
 	"fletch/report"
 )
 

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"fletch/internal/control/advice"
-	"fletch/master/archive"
+	"fletch/internal/driver/control/advice"
+	"fletch/master/internal/archive"
 	"fletch/report"
 )
 

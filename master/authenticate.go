@@ -11,12 +11,12 @@ import (
 
 	"google.golang.org/grpc"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/auth/trust"
-	"fletch/internal/coord/backoff"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/cluster/api"
+	"fletch/internal/cluster/serve"
 	"fletch/master/state"
-	"fletch/serve"
 )
 
 // identify returns the identity of the token in the headers of a call, or the zero value if there is none.

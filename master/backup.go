@@ -4,12 +4,15 @@ import (
 	"context"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/master/replica"
+	"fletch/internal/cluster/api"
+	"fletch/internal/driver/control/view"
+	"fletch/master/internal/replica"
 	"fletch/master/state"
-	"fletch/master/view"
 )
+
+// DecodeBackup reads and checks a backup.
+func DecodeBackup(file []byte) (state.Snapshot, error) { return replica.DecodeBackup(file) }
 
 // Backup returns a backup of the leader's state, or of what this master has on its disk.
 func (s *clusterServer) Backup(ctx context.Context, r *api.BackupRequest) (_ *api.BackupReply, err error) {

@@ -16,9 +16,9 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/connectivity"
 
-	"fletch/api"
-	"fletch/internal/plan"
-	"fletch/master/replica"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
+	"fletch/master/internal/replica"
 	"fletch/test/fakeworker"
 	"fletch/test/loopback"
 )

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"fletch/internal/coord/backoff"
-	"fletch/internal/diag/failpoint"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/base/diag/failpoint"
+	"fletch/master/internal/replica"
 	"fletch/master/lead"
-	"fletch/master/replica"
 	"fletch/master/state"
 )
 

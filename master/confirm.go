@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"fletch/master/replica"
+	"fletch/master/internal/replica"
 )
 
 // confirmedLeader is like leader, for linearizable reads: the state that is read after it returns includes every command

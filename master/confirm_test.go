@@ -9,8 +9,8 @@ import (
 
 	"google.golang.org/grpc"
 
-	"fletch/api"
-	"fletch/internal/coord/jobid"
+	"fletch/internal/base/coord/jobid"
+	"fletch/internal/cluster/api"
 )
 
 // interceptPings makes a master call before ahead of each Ping to another master. An error fails the Ping. Raft has connections of its

@@ -9,9 +9,9 @@ import (
 
 	"google.golang.org/grpc/peer"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/coord/queue"
+	"fletch/internal/base/coord/queue"
+	"fletch/internal/cluster/api"
 	"fletch/master/lead"
 )
 

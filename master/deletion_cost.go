@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/coord/backoff"
-	"fletch/internal/sys/kube"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/base/sys/kube"
 )
 
 // deletionCosts rank the workers by what their removal costs. A Deployment that shrinks deletes the pods with the lowest cost first.

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"testing"
 
-	"fletch/internal/sys/kube"
+	"fletch/internal/base/sys/kube"
 )
 
 // podServer is a mock of the Kubernetes API that accepts the token "valid".

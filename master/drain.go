@@ -5,8 +5,8 @@ import (
 	"context"
 	"time"
 
-	"fletch/api"
-	"fletch/internal/coord/backoff"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 	"fletch/test/fakeworker"
 )
 

@@ -12,10 +12,10 @@ import (
 	"google.golang.org/grpc/peer"
 	"google.golang.org/protobuf/types/known/emptypb"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/auth/trust"
-	"fletch/internal/coord/backoff"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/cluster/api"
 )
 
 // A client behind a tunnel or a load balancer reaches only one master, so a follower forwards its calls to the leader. The follower has

@@ -12,10 +12,10 @@ import (
 
 	"google.golang.org/grpc"
 
-	"fletch/api"
 	"fletch/client"
-	"fletch/internal/auth/trust"
-	"fletch/plugins"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/cluster/api"
+	"fletch/internal/cluster/plugins"
 	"fletch/test/harness"
 	"fletch/test/loopback"
 )

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"fletch/api"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
 )
 
 // Limits for what a worker may report about itself.

@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/grpc/peer"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // TestMachineOf distinguishes addresses of this machine from others.

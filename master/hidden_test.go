@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/api"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
 )
 
 // TestWorkersLearnWhatIsHidden checks that the steps of outputs know what a master hides.

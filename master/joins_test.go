@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"fletch/api"
-	"fletch/internal/diag/tally"
-	"fletch/internal/plan/plantest"
+	"fletch/internal/base/diag/tally"
+	"fletch/internal/base/plan/plantest"
+	"fletch/internal/cluster/api"
 	"fletch/report"
 	"fletch/test/fakeworker"
 )

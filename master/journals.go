@@ -10,11 +10,11 @@ import (
 
 	"google.golang.org/grpc"
 
-	"fletch/api"
-	"fletch/internal/auth/trust"
-	"fletch/internal/coord/backoff"
-	"fletch/master/archive"
-	"fletch/master/journal"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/cluster/api"
+	"fletch/internal/driver/control/journal"
+	"fletch/master/internal/archive"
 	"fletch/master/state"
 )
 

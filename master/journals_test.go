@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
-	"fletch/internal/auth/trust"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/cluster/api"
 	"fletch/test/fakeworker"
 )
 

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"fletch/api"
-	"fletch/master/journal"
+	"fletch/internal/cluster/api"
+	"fletch/internal/driver/control/journal"
 	"fletch/master/state"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/api"
-	"fletch/master/journal"
+	"fletch/internal/cluster/api"
+	"fletch/internal/driver/control/journal"
 	"fletch/master/state"
 )
 

@@ -7,8 +7,8 @@ import (
 	"syscall"
 	"time"
 
-	"fletch/internal/control/planlog"
-	"fletch/internal/diag/failpoint"
+	"fletch/internal/base/diag/failpoint"
+	"fletch/internal/driver/control/planlog"
 	"fletch/master/lead"
 	"fletch/master/state"
 )

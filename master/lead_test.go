@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 	"fletch/test/fakeworker"
 )

@@ -16,10 +16,10 @@ import (
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"
 
-	"fletch/api"
-	"fletch/internal/auth/trust"
-	"fletch/master/archive"
-	"fletch/master/journal"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/cluster/api"
+	"fletch/internal/driver/control/journal"
+	"fletch/master/internal/archive"
 	"fletch/master/state"
 )
 

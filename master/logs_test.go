@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 	"fletch/test/fakeworker"
 	"fletch/test/loopback"

@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/grpc/peer"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // loopbackWorkers holds the machines of those workers that can be reached only from their own machine, such as on 127.0.0.1. It

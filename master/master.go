@@ -32,18 +32,21 @@ import (
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"
 
-	"fletch/api"
-	"fletch/internal/auth/trust"
-	"fletch/internal/coord/backoff"
-	"fletch/internal/sys/kube"
-	"fletch/internal/text/logtext"
-	"fletch/master/archive"
-	"fletch/master/replica"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/base/sys/kube"
+	"fletch/internal/base/text/logtext"
+	"fletch/internal/cluster/api"
+	"fletch/internal/cluster/plugins"
+	"fletch/internal/cluster/serve"
+	"fletch/master/internal/archive"
+	"fletch/master/internal/replica"
+	"fletch/master/internal/traces"
 	"fletch/master/schedule"
-	"fletch/master/traces"
-	"fletch/plugins"
-	"fletch/serve"
 )
+
+// Peer is a master of a cluster.
+type Peer = replica.Server
 
 // Config sets up a master.
 type Config struct {
@@ -57,7 +60,7 @@ type Config struct {
 	Address string
 	// Peers are the masters that start the cluster, including this one. They count only if Dir is empty. A master that
 	// joins an existing cluster has none.
-	Peers []replica.Server
+	Peers []Peer
 	// Cluster is the cluster's identity, the same on all masters. Once Dir has been used, it belongs to this cluster.
 	Cluster string
 	// Insecure permits a Listen beyond loopback. Then anybody who reaches the port can run code on the workers.

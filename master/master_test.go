@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/cluster/api"
 	"fletch/master/lead"
 	"fletch/master/state"
 	"fletch/test/fakeworker"

@@ -9,10 +9,10 @@ import (
 
 	"google.golang.org/grpc"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/coord/backoff"
-	"fletch/master/replica"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/cluster/api"
+	"fletch/master/internal/replica"
 	"fletch/master/state"
 )
 

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/cluster/api"
 	"fletch/test/fakeworker"
 	"fletch/test/loopback"
 )

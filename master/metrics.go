@@ -3,10 +3,10 @@ package master
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
+	"fletch/internal/cluster/serve"
 	"fletch/master/lead"
 	"fletch/master/state"
-	"fletch/serve"
 )
 
 // metrics are what this master reports at /metrics.

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/files/publish"
+	"fletch/internal/base/files/publish"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 	"fletch/test/fakeworker"
 )

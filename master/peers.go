@@ -9,8 +9,8 @@ import (
 
 	"google.golang.org/grpc"
 
-	"fletch/api"
-	"fletch/internal/auth/trust"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/cluster/api"
 )
 
 // peers holds the connections to the other masters. A connection is made when it is first needed.

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"sync"
 
-	"fletch/plugins"
+	"fletch/internal/cluster/plugins"
 )
 
 // platforms knows for which platform each plugin was built. It is safe for concurrent use.

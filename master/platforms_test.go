@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"fletch/plugins"
+	"fletch/internal/cluster/plugins"
 )
 
 // TestPlatformIsReadOnce asks for a plugin's platform while it is being read, as a new leader does for each worker.

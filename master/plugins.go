@@ -13,10 +13,10 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/peer"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/coord/backoff"
-	"fletch/plugins"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/cluster/api"
+	"fletch/internal/cluster/plugins"
 )
 
 // Plugins are stored outside the log, each under its SHA-256. An upload is acknowledged once a quorum of masters has

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 	"fletch/test/fakeworker"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"os"
 
-	"fletch/plugins"
+	"fletch/internal/cluster/plugins"
 )
 
 // Most jobs name the same program that the masters run, which needs no upload. The master serves its own executable at once, and copies

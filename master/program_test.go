@@ -9,8 +9,8 @@ import (
 
 	"google.golang.org/grpc"
 
-	"fletch/api"
-	"fletch/plugins"
+	"fletch/internal/cluster/api"
+	"fletch/internal/cluster/plugins"
 )
 
 // TestOwnProgram asks masters for their own program. They have it without an upload, send it, and store it for the next process.

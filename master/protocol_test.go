@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/cluster/api"
 	"fletch/test/fakebuild"
 )
 

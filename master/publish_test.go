@@ -9,11 +9,11 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/objecttest"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/objecttest"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
 	"fletch/test/fakeworker"
 )
 

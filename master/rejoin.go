@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 

@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"
 
-	"fletch/api"
-	"fletch/plugins"
+	"fletch/internal/cluster/api"
+	"fletch/internal/cluster/plugins"
 )
 
 type pluginStream = grpc.ClientStreamingServer[api.PluginChunk, api.PutPluginReply]

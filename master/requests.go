@@ -7,8 +7,8 @@ import (
 
 	"google.golang.org/grpc"
 
-	"fletch/api"
-	"fletch/internal/auth/trust"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/cluster/api"
 )
 
 // mutatingMethods are the calls with which users change something.

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"fletch/internal/cluster/plugins"
 	"fletch/master/state"
-	"fletch/plugins"
 )
 
 // How long an upload that no job needs is kept after its last use.

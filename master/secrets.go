@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/auth/secretargs"
-	"fletch/internal/auth/trust"
+	"fletch/internal/base/auth/secretargs"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 

@@ -9,13 +9,13 @@ import (
 
 	"google.golang.org/grpc"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/auth/trust"
-	"fletch/internal/control/planlog"
-	"fletch/master/replica"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/cluster/api"
+	"fletch/internal/driver/control/planlog"
+	"fletch/internal/driver/control/view"
+	"fletch/master/internal/replica"
 	"fletch/master/state"
-	"fletch/master/view"
 	"fletch/report"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"google.golang.org/grpc"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // sharedMessage encodes the latest list of producers once for all workers. They get it at the same moment, and a copy for each of a thousand

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
-	"fletch/internal/sys/disktest"
+	"fletch/internal/base/sys/disktest"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 	"fletch/test/fakeworker"
 	"fletch/test/harness"

@@ -9,9 +9,9 @@ import (
 	"syscall"
 	"time"
 
-	"fletch/internal/text/units"
-	"fletch/master/replica"
-	"fletch/plugins"
+	"fletch/internal/base/text/units"
+	"fletch/internal/cluster/plugins"
+	"fletch/master/internal/replica"
 )
 
 // The log and the snapshots come first on a master's disk: the replica holds the space that they will need in a reserve. Journals and the logs of

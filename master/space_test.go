@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
+	"fletch/internal/cluster/plugins"
 	"fletch/master/state"
-	"fletch/plugins"
 )
 
 const mib = 1 << 20

@@ -12,10 +12,10 @@ import (
 	"strings"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/cluster/api"
+	"fletch/internal/driver/control/view"
 	"fletch/master/state"
-	"fletch/master/view"
 )
 
 // stackTimeout is how long a worker may take to send a stack. It gives up on its executor sooner, and says so.

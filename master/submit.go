@@ -10,13 +10,13 @@ import (
 
 	"google.golang.org/grpc/peer"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/auth/secretargs"
-	"fletch/internal/auth/trust"
-	"fletch/internal/control/planlog"
-	"fletch/internal/plan"
-	"fletch/internal/text/truncate"
+	"fletch/internal/base/auth/secretargs"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/text/truncate"
+	"fletch/internal/cluster/api"
+	"fletch/internal/driver/control/planlog"
 	"fletch/master/state"
 )
 

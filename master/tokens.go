@@ -9,9 +9,9 @@ import (
 	"slices"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/auth/trust"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 

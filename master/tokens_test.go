@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // TestTokenOfOpenCluster adds a token where nobody needs one. Its user could not know the masters by it.

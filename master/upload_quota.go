@@ -9,12 +9,12 @@ import (
 	"slices"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/auth/trust"
-	"fletch/internal/text/units"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/base/text/units"
+	"fletch/internal/cluster/api"
+	"fletch/internal/cluster/plugins"
 	"fletch/master/state"
-	"fletch/plugins"
 )
 
 // maxArriving is how many uploads of one user are received at a time. It bounds the memory, CPU and bandwidth that a flood takes from others.

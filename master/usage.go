@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 const (

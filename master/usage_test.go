@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // steady returns the heartbeat of a worker that has kept 1.5 cores busy for some seconds.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"fletch/api"
-	"fletch/master/replica"
+	"fletch/internal/cluster/api"
+	"fletch/master/internal/replica"
 	"fletch/master/state"
 )
 

@@ -14,9 +14,9 @@ import (
 
 	"google.golang.org/grpc"
 
-	"fletch/api"
-	"fletch/internal/auth/trust"
-	"fletch/plugins"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/cluster/api"
+	"fletch/internal/cluster/plugins"
 	"fletch/test/fakeworker"
 	"fletch/test/harness"
 )

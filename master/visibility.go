@@ -3,8 +3,8 @@ package master
 import (
 	"context"
 
-	"fletch/api"
-	"fletch/internal/auth/trust"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 

@@ -3,7 +3,7 @@ package master
 import (
 	"testing"
 
-	"fletch/internal/auth/trust"
+	"fletch/internal/base/auth/trust"
 	"fletch/master/state"
 )
 

@@ -17,16 +17,16 @@ import (
 	"strings"
 	"time"
 
-	"fletch/api"
-	"fletch/dashboard"
 	"fletch/fault"
-	"fletch/internal/auth/trust"
-	"fletch/master/archive"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/cluster/api"
+	"fletch/internal/cluster/dashboard"
+	"fletch/internal/cluster/serve"
+	"fletch/internal/driver/control/view"
+	"fletch/master/internal/archive"
 	"fletch/master/lead"
 	"fletch/master/state"
-	"fletch/master/view"
 	"fletch/report"
-	"fletch/serve"
 )
 
 // web serves the dashboard and its API, which docs/reference/api.md describes. Each request corresponds to a gRPC method, and has

@@ -3,11 +3,11 @@ package master
 import (
 	"time"
 
-	"fletch/api"
-	"fletch/internal/plan"
-	"fletch/internal/render"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
+	"fletch/internal/driver/control/view"
+	"fletch/internal/driver/render"
 	"fletch/master/state"
-	"fletch/master/view"
 	"fletch/report"
 )
 

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
-	"fletch/master/replica"
+	"fletch/internal/cluster/api"
+	"fletch/master/internal/replica"
 	"fletch/master/state"
 )
 

@@ -6,7 +6,7 @@ package report
 import (
 	"time"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // State is the lifecycle state of a job.

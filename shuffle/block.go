@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"fletch/internal/data/frame"
-	"fletch/shuffle/extent"
+	"fletch/internal/base/data/extent"
+	"fletch/internal/base/data/frame"
 )
 
 // Block is a block of a File in the form that another machine gets: a header that describes it, then its extents as they are in the file.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"math"
 
-	"fletch/shuffle/extent"
+	"fletch/internal/base/data/extent"
 )
 
 // errHeader means that a block's header is not what was sent.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"fletch/engine/coro"
-	"fletch/internal/sys/machine"
+	"fletch/internal/base/sys/machine"
 )
 
 // paced is a body whose reads take time.

@@ -11,10 +11,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"fletch/internal/sys/machine"
-	"fletch/internal/sys/platform"
-	"fletch/internal/sys/vfs"
-	"fletch/shuffle/extent"
+	"fletch/internal/base/data/extent"
+	"fletch/internal/base/sys/machine"
+	"fletch/internal/base/sys/platform"
+	"fletch/internal/base/sys/vfs"
 )
 
 // File is a committed output in a file. A file with a path is open only while something is read. A file without one, a memfd, stays open. A

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"os"
 
-	"fletch/internal/sys/platform"
+	"fletch/internal/base/sys/platform"
 )
 
 // Free gives back the disk space, and the page cache, of the partitions lo to hi-1 of an exchange, which nothing reads any more. The kernel

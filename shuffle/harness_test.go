@@ -17,8 +17,8 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine/coro"
-	"fletch/internal/data/budget"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/budget"
+	"fletch/internal/base/plan"
 	_ "fletch/test/seed" // seeds rapid
 )
 

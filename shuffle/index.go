@@ -7,7 +7,7 @@ import (
 	"hash/crc32"
 	"math"
 
-	"fletch/shuffle/extent"
+	"fletch/internal/base/data/extent"
 )
 
 // errIndex means that a file's index or footer is damaged.

@@ -3,8 +3,8 @@ package shuffle
 import (
 	"encoding/binary"
 
-	"fletch/internal/data/frame"
-	"fletch/shuffle/extent"
+	"fletch/internal/base/data/extent"
+	"fletch/internal/base/data/frame"
 )
 
 // indexParser reads an index from its start. After the first error it only returns zeroes.

@@ -7,8 +7,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"fletch/internal/data/frame"
-	"fletch/shuffle/extent"
+	"fletch/internal/base/data/extent"
+	"fletch/internal/base/data/frame"
 )
 
 func TestIndexRoundTrip(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"fletch/engine/coro"
-	"fletch/shuffle/extent"
+	"fletch/internal/base/data/extent"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"syscall"
 
 	"fletch/fault"
-	"fletch/internal/text/units"
+	"fletch/internal/base/text/units"
 )
 
 // errNoOutput means that the Store has no committed output of an attempt.

@@ -7,10 +7,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/pierrec/lz4/v4"
 
-	"fletch/internal/data/bufpool"
-	"fletch/internal/data/frame"
-	"fletch/internal/data/gather"
-	"fletch/internal/data/zone"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/data/frame"
+	"fletch/internal/base/data/gather"
+	"fletch/internal/base/data/zone"
 )
 
 // The first four bytes of a frame's payload say what it is. A worker serves frames without looking

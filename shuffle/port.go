@@ -9,10 +9,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/fault"
-	"fletch/internal/data/frame"
-	"fletch/internal/data/gather"
-	"fletch/internal/data/zone"
-	"fletch/shuffle/extent"
+	"fletch/internal/base/data/extent"
+	"fletch/internal/base/data/frame"
+	"fletch/internal/base/data/gather"
+	"fletch/internal/base/data/zone"
 )
 
 // maxStepBytes is the size up to which a record is taken at once, unless the buffers are smaller. A larger record is cut in

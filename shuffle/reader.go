@@ -8,8 +8,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/coro"
-	"fletch/internal/data/frame"
-	"fletch/shuffle/extent"
+	"fletch/internal/base/data/extent"
+	"fletch/internal/base/data/frame"
 )
 
 // Reader reads blocks of one exchange, partition after partition. While its caller works on a record, the Reader already reads the next

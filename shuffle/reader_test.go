@@ -12,8 +12,8 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine/coro"
-	"fletch/internal/data/frame"
-	"fletch/internal/data/gather"
+	"fletch/internal/base/data/frame"
+	"fletch/internal/base/data/gather"
 )
 
 // A range of partitions comes back in order, whatever the sizes of its frames and wherever its blocks are.

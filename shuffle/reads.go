@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"fletch/shuffle/extent"
+	"fletch/internal/base/data/extent"
 )
 
 // Reads collects reads of files, so that each file is opened once and adjacent ranges take one system call. Blocks are needed partition

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 
 	"fletch/engine/coro"
-	"fletch/shuffle/extent"
+	"fletch/internal/base/data/extent"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"fletch/engine/coro"
-	"fletch/internal/coord/backoff"
+	"fletch/internal/base/coord/backoff"
 )
 
 // minTries is how many times a worker is asked, however long each try takes.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/data/gather"
+	"fletch/internal/base/data/gather"
 )
 
 // rowBuffer holds the rows of a port in the order of their arrival, until there are enough for a frame of each partition.

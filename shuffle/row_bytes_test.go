@@ -11,7 +11,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/engine/coro"
-	"fletch/internal/data/gather"
+	"fletch/internal/base/data/gather"
 )
 
 // TestSizesFollowFromRows writes rows of all kinds of columns. However they are divided into batches and frames, and wherever these are, the

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine/coro"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // job is what a test sends through a new store.

@@ -13,7 +13,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/coro"
-	"fletch/internal/data/budget"
+	"fletch/internal/base/data/budget"
 )
 
 // errClosed means that the Store has been closed.

@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"fletch/internal/data/frame"
-	"fletch/shuffle/extent"
+	"fletch/internal/base/data/extent"
+	"fletch/internal/base/data/frame"
 )
 
 const (

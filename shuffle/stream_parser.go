@@ -3,8 +3,8 @@ package shuffle
 import (
 	"fmt"
 
-	"fletch/internal/data/frame"
-	"fletch/shuffle/extent"
+	"fletch/internal/base/data/extent"
+	"fletch/internal/base/data/frame"
 )
 
 // cut parses the chunk, and returns its portions and their length in bytes. It stops at the first damaged unit.

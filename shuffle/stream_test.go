@@ -8,8 +8,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"fletch/internal/data/frame"
-	"fletch/shuffle/extent"
+	"fletch/internal/base/data/extent"
+	"fletch/internal/base/data/frame"
 )
 
 func TestBlockHeaderRoundTrip(t *testing.T) {

@@ -11,12 +11,12 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/fault"
-	"fletch/internal/data/budget"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/data/frame"
-	"fletch/internal/data/gather"
-	"fletch/internal/plan"
-	"fletch/shuffle/extent"
+	"fletch/internal/base/data/budget"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/data/extent"
+	"fletch/internal/base/data/frame"
+	"fletch/internal/base/data/gather"
+	"fletch/internal/base/plan"
 )
 
 // arenaBytes is how many bytes of frames that the budget refused a Writer collects before it spills them.

@@ -14,8 +14,8 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/fault"
-	"fletch/internal/data/budget"
-	"fletch/internal/data/frame"
+	"fletch/internal/base/data/budget"
+	"fletch/internal/base/data/frame"
 )
 
 func TestConfig(t *testing.T) {

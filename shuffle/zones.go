@@ -5,9 +5,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/data/frame"
-	"fletch/internal/data/gather"
-	"fletch/internal/data/zone"
+	"fletch/internal/base/data/frame"
+	"fletch/internal/base/data/gather"
+	"fletch/internal/base/data/zone"
 )
 
 // zoneListBytes is about what a block needs to remember one zone.

@@ -15,10 +15,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/engine/coro"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/frame"
-	"fletch/internal/data/gather"
-	"fletch/internal/data/zone"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/frame"
+	"fletch/internal/base/data/gather"
+	"fletch/internal/base/data/zone"
 )
 
 // zonedBatch returns a batch with a time in each of some fixed zones.

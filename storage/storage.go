@@ -9,9 +9,9 @@ import (
 	"context"
 	"io"
 
-	"fletch/internal/files/provider"
-	"fletch/internal/files/publish"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/files/publish"
+	"fletch/internal/base/plan"
 )
 
 // If a job fails while it publishes, its error wraps one of these, unless it has certainly published nothing. To run

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/files/listing"
-	"fletch/internal/files/provider"
+	"fletch/internal/base/files/listing"
+	"fletch/internal/base/files/provider"
 	"fletch/storage"
 )
 

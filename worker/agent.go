@@ -13,10 +13,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/diag/failpoint"
-	"fletch/plugins"
+	"fletch/internal/base/diag/failpoint"
+	"fletch/internal/cluster/api"
+	"fletch/internal/cluster/plugins"
 	"fletch/shuffle/transfer"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 	"fletch/test/loopback"
 )
 

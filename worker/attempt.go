@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/diag/failpoint"
-	"fletch/internal/plan"
+	"fletch/internal/base/diag/failpoint"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
 )
 
 // attempt was ordered and has not ended.

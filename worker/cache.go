@@ -3,7 +3,7 @@ package worker
 import (
 	"time"
 
-	"fletch/plugins"
+	"fletch/internal/cluster/plugins"
 )
 
 // pluginsFor is how long a plugin or an archive of files is kept after its last use, if the disk has room.

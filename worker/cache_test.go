@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"fletch/plugins"
+	"fletch/internal/cluster/plugins"
 )
 
 // TestCacheYieldsToJobs checks that the files of ended jobs stay only on a disk with room.

@@ -3,7 +3,7 @@ package worker
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // callMetrics counts the calls of all attempts while they run, whatever their outcome.

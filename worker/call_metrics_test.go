@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // Calls count while their attempt runs, once however often they are reported, and still after the attempt has failed.

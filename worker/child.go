@@ -13,9 +13,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"fletch/api"
-	"fletch/internal/coord/queue"
-	"fletch/worker/confine"
+	"fletch/internal/base/coord/queue"
+	"fletch/internal/base/sys/confine"
+	"fletch/internal/cluster/api"
 )
 
 // child is an executor process as the agent sees it. An actor runs it. Messages for it wait in out until it reads them.

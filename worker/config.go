@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/auth/trust"
-	"fletch/internal/sys/machine"
-	"fletch/plugins"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/base/sys/machine"
+	"fletch/internal/cluster/plugins"
 )
 
 // Config configures a worker. A zero field takes its default.

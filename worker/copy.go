@@ -6,7 +6,7 @@ import (
 	"os"
 	"strings"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 	"fletch/shuffle"
 	"fletch/shuffle/transfer"
 )

@@ -3,8 +3,8 @@ package worker
 import (
 	"time"
 
-	"fletch/internal/sys/machine"
-	"fletch/worker/confine"
+	"fletch/internal/base/sys/confine"
+	"fletch/internal/base/sys/machine"
 )
 
 // The kernel divides the cores among threads or control groups, so the user with the most jobs would get the most. With control groups, their

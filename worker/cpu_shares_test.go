@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 func TestCPUShares(t *testing.T) {

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/sys/durable"
-	"fletch/internal/sys/flock"
-	"fletch/internal/sys/machine"
+	"fletch/internal/base/sys/durable"
+	"fletch/internal/base/sys/flock"
+	"fletch/internal/base/sys/machine"
 )
 
 // directory is a worker's data directory:

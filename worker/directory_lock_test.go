@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"fletch/internal/sys/flock/flocktest"
+	"fletch/internal/base/sys/flock/flocktest"
 )
 
 func TestCloseUnlocksDuringFork(t *testing.T) {

@@ -7,10 +7,10 @@ import (
 	"syscall"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/sys/machine"
-	"fletch/internal/text/units"
+	"fletch/internal/base/sys/machine"
+	"fletch/internal/base/text/units"
+	"fletch/internal/cluster/api"
 )
 
 // disk watches the worker's disk. Jobs and their programs write without asking, so the agent takes surveys. If jobs have filled the disk, it

@@ -10,10 +10,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"fletch/api"
-	"fletch/internal/auth/mask"
-	"fletch/internal/auth/secretargs"
-	"fletch/internal/submit/jobfiles"
+	"fletch/internal/base/auth/mask"
+	"fletch/internal/base/auth/secretargs"
+	"fletch/internal/cluster/api"
+	"fletch/internal/cluster/submit/jobfiles"
 )
 
 // jobEnvironment is what an executor gets from its job's submitter. The agent provides it when it starts the process, and masks what comes

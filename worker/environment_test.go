@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/cluster/api"
 )
 
 // TestShippedFiles gives two jobs the same file. The worker fetches it once, however many executors need it.

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/keepalive"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // executorHost is the part of the agent that serves an executor's calls.

@@ -11,8 +11,8 @@ import (
 
 	"google.golang.org/grpc"
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/cluster/api"
 )
 
 // slowHost takes a long time for a reservation.

@@ -72,7 +72,7 @@ func TestCauseOfASpare(t *testing.T) {
 }
 
 func TestCauseInTheEngine(t *testing.T) {
-	for _, pkg := range []string{"fletch/shuffle", "fletch/internal/coord/queue", "fletch/api"} {
+	for _, pkg := range []string{"fletch/shuffle", "fletch/internal/base/coord/queue", "fletch/internal/cluster/api"} {
 		x := exit{status: syscall.WaitStatus(syscall.SIGABRT), dump: strings.ReplaceAll(readDump(t, "map"), "example.com/words", pkg)}
 		cause, _, class := x.cause()
 		if class != fault.Retryable || !strings.Contains(cause, "in the engine") {

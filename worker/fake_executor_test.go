@@ -23,9 +23,9 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/sys/machine"
+	"fletch/internal/base/sys/machine"
+	"fletch/internal/cluster/api"
 	"fletch/shuffle"
 )
 

@@ -16,7 +16,7 @@ import (
 
 	"google.golang.org/grpc"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 	"fletch/test/loopback"
 )
 

@@ -15,8 +15,8 @@ import (
 
 	"google.golang.org/grpc"
 
-	"fletch/api"
-	"fletch/plugins"
+	"fletch/internal/cluster/api"
+	"fletch/internal/cluster/plugins"
 )
 
 // fetch makes sure that a file is on this worker and can be used. If necessary, it downloads the file from a master. It may be

@@ -19,10 +19,10 @@ import (
 
 	"go.uber.org/goleak"
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/base/sys/confine"
+	"fletch/internal/cluster/api"
 	"fletch/test/loopback"
-	"fletch/worker/confine"
 )
 
 // This program is also its own executor.

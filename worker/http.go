@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"slices"
 
-	"fletch/internal/auth/trust"
-	"fletch/serve"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/cluster/serve"
 	"fletch/shuffle/transfer"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/auth/trust"
+	"fletch/internal/base/auth/trust"
 	"fletch/shuffle"
 	"fletch/shuffle/transfer"
 )

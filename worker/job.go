@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/cluster/api"
 )
 
 // job is a job that has attempts, an executor or outputs on this worker.

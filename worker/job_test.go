@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/plugins"
+	"fletch/internal/cluster/plugins"
 )
 
 func TestAttemptSucceeds(t *testing.T) {

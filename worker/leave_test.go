@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/cluster/api"
 )
 
 // leaving waits for a heartbeat that says that the worker is leaving, and whether its time is up.

@@ -12,10 +12,10 @@ import (
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/coord/backoff"
-	"fletch/internal/coord/queue"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/base/coord/queue"
+	"fletch/internal/cluster/api"
 )
 
 // link maintains the stream to the leader. If there is none, it keeps looking for the leader among the masters.

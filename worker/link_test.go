@@ -13,8 +13,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/cluster/api"
 	"fletch/test/loopback"
 )
 

@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 const (

@@ -10,9 +10,9 @@ import (
 
 	"google.golang.org/grpc"
 
-	"fletch/api"
-	"fletch/internal/auth/trust"
-	"fletch/internal/coord/backoff"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/cluster/api"
 )
 
 // masters are the masters that the worker knows: those of its configuration, and the members that a leader has named

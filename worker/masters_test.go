@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 	"fletch/test/loopback"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/sys/machine"
+	"fletch/internal/base/sys/machine"
 )
 
 // codeBytes is how much of what an executor has mapped from files does not count against it. Its program and plugin alone can exceed the slack,

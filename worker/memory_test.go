@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/cluster/api"
 )
 
 // TestMemory kills the executor that exceeds its share while memory is short, and no other.

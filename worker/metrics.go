@@ -3,9 +3,9 @@ package worker
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/serve"
+	"fletch/internal/cluster/api"
+	"fletch/internal/cluster/serve"
 )
 
 // metrics counts what the agent does, for /metrics.

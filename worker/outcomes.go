@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // outcomes are the ends of attempts that the leader has not acknowledged, in order.

@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/sys/platform"
-	"fletch/internal/sys/vfs"
+	"fletch/internal/base/sys/platform"
+	"fletch/internal/base/sys/vfs"
 	"fletch/shuffle"
 	"fletch/shuffle/transfer"
 )

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/cluster/api"
 )
 
 // TestOutputs keeps outputs in memory and on disk, passes them to executors, and drops them.

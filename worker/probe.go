@@ -3,7 +3,7 @@ package worker
 import (
 	"fmt"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 	"fletch/shuffle/transfer"
 )
 

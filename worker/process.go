@@ -15,9 +15,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/coord/backoff"
-	"fletch/internal/diag/failpoint"
-	"fletch/internal/sys/platform"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/base/diag/failpoint"
+	"fletch/internal/base/sys/platform"
 )
 
 // process is an executor's operating system process with everything that it starts: they share a process group.

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/fault"
-	"fletch/internal/sys/disktest"
+	"fletch/internal/base/sys/disktest"
 )
 
 // TestEnvironment checks what an executor inherits from the agent.

@@ -5,7 +5,7 @@ import (
 	"encoding/base64"
 	"slices"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // expectProfile notes that an executor records a profile. So readers can tell that one is missing, even if this process is killed.

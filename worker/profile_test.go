@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // An executor that is slow to end is killed later if it still has a profile to send, unless the worker exits.

@@ -3,8 +3,8 @@ package worker
 import (
 	"slices"
 
-	"fletch/api"
-	"fletch/plugins"
+	"fletch/internal/cluster/api"
+	"fletch/internal/cluster/plugins"
 )
 
 // A job names the program that opens its plugin: that of its submitter. So this worker runs jobs of any build. The program is

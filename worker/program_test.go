@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/plugins"
+	"fletch/internal/cluster/plugins"
 )
 
 // TestProgramDisappears asks for the program of a job that the worker no longer has. It must not be this one, which might open the job's

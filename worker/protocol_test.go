@@ -15,7 +15,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 	"fletch/test/fakebuild"
 )
 

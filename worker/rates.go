@@ -3,8 +3,8 @@ package worker
 import (
 	"time"
 
-	"fletch/api"
-	"fletch/internal/coord/ratelimit"
+	"fletch/internal/base/coord/ratelimit"
+	"fletch/internal/cluster/api"
 )
 
 // rates is what an agent knows about rate limits. It only relays their messages between executors and the leader: see

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 func (s *session) grant(m *api.RateGrants) {

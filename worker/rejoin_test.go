@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/cluster/api"
 )
 
 // TestRejoin replaces the masters by new ones, which name an earlier term and the same epoch.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/sys/disktest"
-	"fletch/internal/sys/durable"
+	"fletch/internal/base/sys/disktest"
+	"fletch/internal/base/sys/durable"
 	"fletch/test/loopback"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"fletch/api"
-	"fletch/internal/sys/durable"
+	"fletch/internal/base/sys/durable"
+	"fletch/internal/cluster/api"
 	"fletch/shuffle"
 )
 

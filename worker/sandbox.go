@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"fletch/internal/auth/storecreds"
-	"fletch/worker/confine"
+	"fletch/internal/base/auth/storecreds"
+	"fletch/internal/base/sys/confine"
 )
 
 // An executor runs the code of a job with the rights of the worker's user. It must not reach the cluster's secret, or the blocks and logs of other

@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/fault"
-	"fletch/internal/sys/disktest"
-	"fletch/internal/sys/kerneltest"
+	"fletch/internal/base/sys/disktest"
+	"fletch/internal/base/sys/kerneltest"
 )
 
 // newConfinedBench starts a worker in dir that confines its executors.

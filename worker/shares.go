@@ -3,7 +3,7 @@ package worker
 import (
 	"time"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // Tasks get what they have asked for, which the leader limits. One part of the remaining memory is for outputs, which are counted before they are

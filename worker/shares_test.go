@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/coord/queue"
+	"fletch/internal/base/coord/queue"
+	"fletch/internal/cluster/api"
 )
 
 func TestShares(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"fletch/internal/sys/durable"
+	"fletch/internal/base/sys/durable"
 )
 
 // Shutdown starts a graceful shutdown, in which running attempts get the given time. After that, Run returns nil. Any goroutine may call it.

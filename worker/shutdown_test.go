@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/api"
-	"fletch/internal/sys/durable"
+	"fletch/internal/base/sys/durable"
+	"fletch/internal/cluster/api"
 	"fletch/shuffle"
 )
 

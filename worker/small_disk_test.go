@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"fletch/api"
-	"fletch/internal/sys/disktest"
+	"fletch/internal/base/sys/disktest"
+	"fletch/internal/cluster/api"
 )
 
 func TestBrokenDisk(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/sys/platform"
+	"fletch/internal/base/sys/platform"
 )
 
 // sockets are the two sockets that an executor inherits: one for messages, one for file descriptors.

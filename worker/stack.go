@@ -8,8 +8,8 @@ import (
 	"net/http"
 	"time"
 
-	"fletch/api"
-	"fletch/serve"
+	"fletch/internal/cluster/api"
+	"fletch/internal/cluster/serve"
 )
 
 // stackTimeout is how long an executor may take to send a stack. The leader waits longer.

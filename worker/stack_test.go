@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/api"
-	"fletch/internal/auth/mask"
+	"fletch/internal/base/auth/mask"
+	"fletch/internal/cluster/api"
 )
 
 func TestNoStack(t *testing.T) {

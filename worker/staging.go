@@ -5,9 +5,9 @@ import (
 	"sync"
 	"time"
 
-	"fletch/api"
-	"fletch/internal/files/publish"
-	"fletch/worker/confine"
+	"fletch/internal/base/files/publish"
+	"fletch/internal/base/sys/confine"
+	"fletch/internal/cluster/api"
 )
 
 // Jobs stage their outputs anywhere in the file systems of the worker's user, and at any time. So the leader tells all workers of each job that

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"fletch/internal/auth/mask"
+	"fletch/internal/base/auth/mask"
 )
 
 const (

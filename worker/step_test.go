@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // TestExecutorsOfSteps orders a step and then a task. The executor of the step is loaded again with the stages, unless it has no plugin.

@@ -3,7 +3,7 @@ package worker
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // A job can register its own schemes, so the values of the label are capped.

@@ -3,8 +3,8 @@ package worker
 import (
 	"time"
 
-	"fletch/api"
-	"fletch/internal/diag/outage"
+	"fletch/internal/base/diag/outage"
+	"fletch/internal/cluster/api"
 )
 
 // childTraffic is what an executor has reported about its traffic.

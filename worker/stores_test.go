@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // TestTrafficIsCountedOnce has an executor that repeats its totals, and one that reports too many schemes.

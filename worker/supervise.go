@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/text/units"
+	"fletch/internal/base/text/units"
+	"fletch/internal/cluster/api"
 )
 
 // killReason is why the loop ends an executor before its job has ended. Attempts that were stopped have their own

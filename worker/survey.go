@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"fletch/internal/sys/machine"
+	"fletch/internal/base/sys/machine"
 )
 
 // survey is one measurement of the disk. The loop prepares it, and an actor takes it.

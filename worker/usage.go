@@ -4,8 +4,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"fletch/api"
-	"fletch/internal/sys/machine"
+	"fletch/internal/base/sys/machine"
+	"fletch/internal/cluster/api"
 )
 
 // usage adds up what the worker's executors have used. It is safe for concurrent use.

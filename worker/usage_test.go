@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // TestJobUsage reports what a job has used together with the end of its attempt, however short that is, and keeps it when the executor dies.

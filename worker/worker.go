@@ -10,10 +10,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"fletch/internal/coord/backoff"
-	"fletch/plugins"
-	"fletch/serve"
-	"fletch/worker/confine"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/base/sys/confine"
+	"fletch/internal/cluster/plugins"
+	"fletch/internal/cluster/serve"
 )
 
 // Worker is the agent of one machine.

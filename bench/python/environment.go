@@ -13,7 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"fletch/internal/sys/flock"
+	"fletch/internal/base/sys/flock"
 )
 
 //go:embed requirements.txt

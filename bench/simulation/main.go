@@ -9,7 +9,7 @@ import (
 	"strconv"
 
 	"fletch/engine"
-	"fletch/internal/sys/machine"
+	"fletch/internal/base/sys/machine"
 )
 
 // Main replaces local.Main. The program's arguments are the number of cores, a directory for intermediate data, and then those of the job.

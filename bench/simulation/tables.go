@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"fletch/engine/exec"
-	"fletch/internal/plan"
-	"fletch/internal/sys/machine"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/sys/machine"
 )
 
 // tables measures how long the lookup tables and key filters take to build. It also keeps them for as long as their stage runs on the

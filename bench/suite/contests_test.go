@@ -13,7 +13,7 @@ import (
 	"fletch/bench/contest"
 	"fletch/bench/etl"
 	"fletch/bench/report"
-	"fletch/internal/sys/machine"
+	"fletch/internal/base/sys/machine"
 )
 
 // work holds the programs of the tests, so that each is linked only once.

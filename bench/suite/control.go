@@ -11,14 +11,14 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"fletch/api"
 	"fletch/bench/proc"
 	"fletch/bench/report"
 	"fletch/client"
-	"fletch/internal/auth/trust"
-	"fletch/internal/coord/jobid"
-	"fletch/internal/plan"
-	"fletch/plugins"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/base/coord/jobid"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
+	"fletch/internal/cluster/plugins"
 	rep "fletch/report"
 	"fletch/test/fakeworker"
 )

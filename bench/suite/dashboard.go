@@ -18,7 +18,7 @@ import (
 
 	"fletch/bench/report"
 	"fletch/client"
-	"fletch/internal/coord/jobid"
+	"fletch/internal/base/coord/jobid"
 )
 
 // openPages is how many pages show the job.

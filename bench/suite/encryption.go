@@ -60,7 +60,7 @@ func encryption(ctx context.Context, c Config) (rows []report.Row, err error) {
 
 // connections measures how fast one connection carries blocks, with both ends on this machine.
 func connections(ctx context.Context, c Config) (rows []report.Row, err error) {
-	m := microBenchmark{pkg: "./internal/auth/trust", metric: "MB/s"}
+	m := microBenchmark{pkg: "./internal/base/auth/trust", metric: "MB/s"}
 	out, err := goRun(ctx, c.Repository, "test", "-run", "^$", "-bench", "^BenchmarkBytes$", "-count", strconv.Itoa(c.Rounds), m.pkg)
 	if err != nil {
 		return nil, err

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/bench/report"
-	"fletch/internal/text/units"
+	"fletch/internal/base/text/units"
 	rep "fletch/report"
 )
 

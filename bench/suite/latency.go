@@ -12,9 +12,9 @@ import (
 
 	"fletch/bench/report"
 	"fletch/client"
-	"fletch/internal/coord/jobid"
-	"fletch/internal/submit/describe"
-	"fletch/plugins"
+	"fletch/internal/base/coord/jobid"
+	"fletch/internal/cluster/plugins"
+	"fletch/internal/cluster/submit/describe"
 	rep "fletch/report"
 )
 

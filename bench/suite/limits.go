@@ -9,12 +9,12 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/api"
 	"fletch/bench/report"
 	"fletch/client"
 	"fletch/engine"
 	"fletch/format/textio"
-	"fletch/internal/coord/jobid"
+	"fletch/internal/base/coord/jobid"
+	"fletch/internal/cluster/api"
 	"fletch/test/fakeworker"
 )
 

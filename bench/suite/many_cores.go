@@ -12,7 +12,7 @@ import (
 
 	"fletch/bench/contest"
 	"fletch/bench/report"
-	"fletch/master/journal"
+	"fletch/internal/driver/control/journal"
 )
 
 const (

@@ -23,10 +23,10 @@ type microBenchmark struct {
 var microBenchmarks = []microBenchmark{
 	{pkg: "./engine/coro", name: "BenchmarkYield", metric: "ns/op", bound: 150},
 	{pkg: "./engine/coro", name: "BenchmarkParked", metric: "bytes/coroutine", bound: 4096},
-	{pkg: "./internal/data/batch", name: "BenchmarkEncodeInt64", metric: "ns/row", against: "BenchmarkByHandEncodeInt64", bound: 1.5},
-	{pkg: "./internal/data/batch", name: "BenchmarkDecodeInt64", metric: "ns/row", against: "BenchmarkByHandDecodeInt64", bound: 1.5},
-	{pkg: "./internal/data/batch", name: "BenchmarkEncodeString", metric: "ns/row", against: "BenchmarkByHandEncodeString", bound: 1.5},
-	{pkg: "./internal/data/batch", name: "BenchmarkDecodeString", metric: "ns/row", against: "BenchmarkByHandDecodeString", bound: 1.5},
+	{pkg: "./internal/base/data/batch", name: "BenchmarkEncodeInt64", metric: "ns/row", against: "BenchmarkByHandEncodeInt64", bound: 1.5},
+	{pkg: "./internal/base/data/batch", name: "BenchmarkDecodeInt64", metric: "ns/row", against: "BenchmarkByHandDecodeInt64", bound: 1.5},
+	{pkg: "./internal/base/data/batch", name: "BenchmarkEncodeString", metric: "ns/row", against: "BenchmarkByHandEncodeString", bound: 1.5},
+	{pkg: "./internal/base/data/batch", name: "BenchmarkDecodeString", metric: "ns/row", against: "BenchmarkByHandDecodeString", bound: 1.5},
 }
 
 // micro runs the Go benchmarks, one package after the other.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"fletch/internal/text/units"
+	"fletch/internal/base/text/units"
 )
 
 // size formats an amount of data for the name of a row: 1 GB, 2.5 MB.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"fletch/bench/report"
-	"fletch/internal/coord/backoff"
+	"fletch/internal/base/coord/backoff"
 )
 
 // submitCommand measures the whole command fletch submit on an idle cluster that has the plugin: for a job that does nothing, whose file

@@ -10,7 +10,7 @@ import (
 
 	"fletch/bench/contest"
 	"fletch/bench/report"
-	"fletch/internal/sys/machine"
+	"fletch/internal/base/sys/machine"
 )
 
 // sweepOperators are the operators of jobs/sweep: all that hold data and can spill it.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"fletch/bench/report"
-	"fletch/internal/sys/machine"
+	"fletch/internal/base/sys/machine"
 )
 
 // slotBytes is the memory for a word of at most 15 bytes and its count in a table: a slot of 24 bytes, with at most

@@ -7,7 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/client"
-	"fletch/cmd/fletch/config"
+	"fletch/cmd/fletch/internal/config"
 )
 
 func masterAuditCommand() *cli.Command {

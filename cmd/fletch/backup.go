@@ -10,12 +10,12 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"fletch/api"
 	"fletch/client"
-	"fletch/cmd/fletch/config"
-	"fletch/internal/sys/durable"
-	"fletch/internal/text/terminal"
-	"fletch/master/replica"
+	"fletch/cmd/fletch/internal/config"
+	"fletch/internal/base/sys/durable"
+	"fletch/internal/base/text/terminal"
+	"fletch/internal/cluster/api"
+	"fletch/master"
 )
 
 func masterBackupCommand() *cli.Command {
@@ -41,7 +41,7 @@ replaces an earlier backup in FILE once it is complete and verified.`,
 		} else if err != nil {
 			return err
 		}
-		backup, err := replica.DecodeBackup(file)
+		backup, err := master.DecodeBackup(file)
 		if err != nil {
 			return err
 		}
@@ -71,7 +71,7 @@ func jobsIn(path string) (int, error) {
 	if err != nil || len(file) == 0 {
 		return 0, err
 	}
-	backup, err := replica.DecodeBackup(file)
+	backup, err := master.DecodeBackup(file)
 	if err != nil {
 		return 0, err
 	}

@@ -10,9 +10,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"fletch/internal/sys/durable"
-	"fletch/plugins"
-	"fletch/plugins/build"
+	"fletch/cmd/fletch/internal/build"
+	"fletch/internal/base/sys/durable"
+	"fletch/internal/cluster/plugins"
 )
 
 func buildCommand() *cli.Command {

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/cmd/fletch/scaffold"
-	"fletch/plugins/build"
+	"fletch/cmd/fletch/internal/build"
+	"fletch/cmd/fletch/internal/scaffold"
 )
 
 // A vendor directory in the current directory does not concern a job in another module. Errors must not mention it.

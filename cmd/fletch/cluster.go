@@ -16,14 +16,14 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/client"
-	"fletch/cmd/fletch/cluster"
-	"fletch/cmd/fletch/config"
-	"fletch/cmd/fletch/userdir"
-	"fletch/internal/sys/machine"
-	"fletch/internal/sys/platform"
-	"fletch/internal/text/terminal"
-	"fletch/internal/text/units"
-	"fletch/plugins"
+	"fletch/cmd/fletch/internal/cluster"
+	"fletch/cmd/fletch/internal/config"
+	"fletch/cmd/fletch/internal/userdir"
+	"fletch/internal/base/sys/machine"
+	"fletch/internal/base/sys/platform"
+	"fletch/internal/base/text/terminal"
+	"fletch/internal/base/text/units"
+	"fletch/internal/cluster/plugins"
 )
 
 func clusterCommand() *cli.Command {

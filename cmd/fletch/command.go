@@ -12,9 +12,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"fletch/cmd/fletch/config"
-	"fletch/cmd/fletch/launch"
-	"fletch/internal/text/terminal"
+	"fletch/cmd/fletch/internal/config"
+	"fletch/cmd/fletch/internal/launch"
+	"fletch/internal/base/text/terminal"
 )
 
 // errInterrupted means that a signal ended the command.

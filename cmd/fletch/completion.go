@@ -6,7 +6,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"fletch/cmd/fletch/config"
+	"fletch/cmd/fletch/internal/config"
 )
 
 // completions holds the completion scripts by shell. They ask fletch for the possible words.

@@ -10,8 +10,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/client"
-	"fletch/cmd/fletch/cluster"
-	"fletch/cmd/fletch/config"
+	"fletch/cmd/fletch/internal/cluster"
+	"fletch/cmd/fletch/internal/config"
 )
 
 // clientSettings say which cluster a command talks to.

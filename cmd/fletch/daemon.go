@@ -10,8 +10,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"fletch/cmd/fletch/config"
-	"fletch/internal/diag/failpoint"
+	"fletch/cmd/fletch/internal/config"
+	"fletch/internal/base/diag/failpoint"
 )
 
 // logSettings say how a daemon logs to standard error.

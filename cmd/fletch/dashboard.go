@@ -11,8 +11,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/client"
-	"fletch/cmd/fletch/config"
-	"fletch/cmd/fletch/gateway"
+	"fletch/cmd/fletch/internal/config"
+	"fletch/cmd/fletch/internal/gateway"
 )
 
 func dashboardCommand() *cli.Command {

@@ -9,11 +9,11 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"fletch/cmd/fletch/cluster"
-	"fletch/cmd/fletch/doctor"
-	"fletch/internal/auth/trust"
+	"fletch/cmd/fletch/internal/cluster"
+	"fletch/cmd/fletch/internal/doctor"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/base/sys/confine"
 	"fletch/local"
-	"fletch/worker/confine"
 )
 
 func doctorCommand() *cli.Command {

@@ -10,10 +10,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"fletch/api"
-	"fletch/internal/auth/mask"
-	"fletch/internal/auth/storecreds"
-	"fletch/internal/submit/jobfiles"
+	"fletch/internal/base/auth/mask"
+	"fletch/internal/base/auth/storecreds"
+	"fletch/internal/cluster/api"
+	"fletch/internal/cluster/submit/jobfiles"
 )
 
 // environmentFlags returns the flags with which run and submit give a job variables, secrets and files. The flag for secrets is not --secret,

@@ -4,7 +4,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/cmd/internal/host"
-	"fletch/worker/confine"
+	"fletch/internal/base/sys/confine"
 )
 
 // executorCommand runs the code of plugins, after entering the sandbox if the worker asks for one. Only Fletch itself starts it.

@@ -5,10 +5,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"fletch/cmd/fletch/config"
+	"fletch/cmd/fletch/internal/config"
 	"fletch/cmd/fletch/internal/inspect"
-	"fletch/cmd/fletch/scaffold"
-	"fletch/internal/text/terminal"
+	"fletch/cmd/fletch/internal/scaffold"
+	"fletch/internal/base/text/terminal"
 )
 
 func initCommand() *cli.Command {

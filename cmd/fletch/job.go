@@ -13,11 +13,11 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"fletch/api"
 	"fletch/client"
-	"fletch/cmd/fletch/config"
-	"fletch/internal/render"
-	"fletch/internal/text/terminal"
+	"fletch/cmd/fletch/internal/config"
+	"fletch/internal/base/text/terminal"
+	"fletch/internal/cluster/api"
+	"fletch/internal/driver/render"
 	"fletch/report"
 )
 

@@ -11,9 +11,9 @@ import (
 	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
 
-	"fletch/cmd/fletch/config"
+	"fletch/cmd/fletch/internal/config"
 	"fletch/cmd/fletch/internal/inspect"
-	"fletch/internal/text/terminal"
+	"fletch/internal/base/text/terminal"
 )
 
 const pathHelp = `PATH is a file, a directory or a glob in quotes, on a disk or in a store. It may be a pipe,

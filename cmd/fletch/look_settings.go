@@ -7,9 +7,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"fletch/cmd/fletch/config"
+	"fletch/cmd/fletch/internal/config"
 	"fletch/cmd/fletch/internal/inspect"
-	"fletch/internal/text/timetext"
+	"fletch/internal/base/text/timetext"
 )
 
 // lookSettings override what is detected about an input.

@@ -15,8 +15,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/client"
-	"fletch/internal/text/spelling"
-	"fletch/internal/text/terminal"
+	"fletch/internal/base/text/spelling"
+	"fletch/internal/base/text/terminal"
 	"fletch/local"
 	_ "fletch/storage/az"
 	_ "fletch/storage/gs"

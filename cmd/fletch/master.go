@@ -11,15 +11,14 @@ import (
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sync/errgroup"
 
-	"fletch/api"
 	"fletch/client"
-	"fletch/cmd/fletch/config"
-	"fletch/internal/auth/trust"
-	"fletch/internal/sys/kube"
-	"fletch/internal/sys/platform"
-	"fletch/internal/sys/xdg"
+	"fletch/cmd/fletch/internal/config"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/base/sys/kube"
+	"fletch/internal/base/sys/platform"
+	"fletch/internal/base/sys/xdg"
+	"fletch/internal/cluster/api"
 	"fletch/master"
-	"fletch/master/replica"
 )
 
 // masterSettings are the settings of a master.
@@ -98,7 +97,7 @@ func (s *masterSettings) run(c *cli.Context) (err error) {
 	s.Hide = append(s.Hide, secretPaths(s.secret)...)
 	if len(s.join) == 0 { // the configuration file may be a copy of another master's, with peers in it
 		for _, p := range s.peers {
-			s.Peers = append(s.Peers, replica.Server{ID: p.Name, Address: p.Address, Voter: true})
+			s.Peers = append(s.Peers, master.Peer{ID: p.Name, Address: p.Address, Voter: true})
 		}
 	}
 	if s.WorkerPods != "" {

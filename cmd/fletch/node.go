@@ -8,8 +8,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/client"
-	"fletch/cmd/fletch/config"
-	"fletch/internal/text/terminal"
+	"fletch/cmd/fletch/internal/config"
+	"fletch/internal/base/text/terminal"
 )
 
 func nodeCommand() *cli.Command {

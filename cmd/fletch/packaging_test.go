@@ -14,7 +14,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch"
-	"fletch/cmd/fletch/config"
+	"fletch/cmd/fletch/internal/config"
 )
 
 const packaging = "../../packaging/"

@@ -6,7 +6,7 @@ import (
 	"os/signal"
 	"syscall"
 
-	"fletch/worker/confine"
+	"fletch/internal/base/sys/confine"
 )
 
 // becomeInit does nothing unless the command is a daemon and this process is PID 1, as in a container. Then it runs the command in a child,

@@ -10,11 +10,11 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/client"
-	"fletch/cmd/fletch/launch"
-	"fletch/cmd/fletch/userdir"
-	"fletch/internal/submit/describe"
-	"fletch/plugins"
-	"fletch/plugins/build"
+	"fletch/cmd/fletch/internal/build"
+	"fletch/cmd/fletch/internal/launch"
+	"fletch/cmd/fletch/internal/userdir"
+	"fletch/internal/cluster/plugins"
+	"fletch/internal/cluster/submit/describe"
 )
 
 // staticFlag chooses the form of a built job.

@@ -17,7 +17,7 @@ import (
 	"github.com/google/pprof/profile"
 
 	"fletch/client"
-	"fletch/internal/text/terminal"
+	"fletch/internal/base/text/terminal"
 )
 
 const (

@@ -13,11 +13,11 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/client"
-	"fletch/cmd/fletch/cluster"
-	"fletch/cmd/fletch/doctor"
+	"fletch/cmd/fletch/internal/cluster"
+	"fletch/cmd/fletch/internal/doctor"
 	"fletch/cmd/fletch/internal/inspect"
-	"fletch/internal/plan"
-	"fletch/internal/render"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/render"
 	"fletch/report"
 )
 

@@ -13,10 +13,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"fletch/cmd/fletch/config"
-	"fletch/internal/diag/failpoint"
+	"fletch/cmd/fletch/internal/build"
+	"fletch/cmd/fletch/internal/config"
+	"fletch/internal/base/diag/failpoint"
 	"fletch/local"
-	"fletch/plugins/build"
 )
 
 var update = flag.Bool("update", false, "write docs/reference/settings.md and the chart's settings.yaml again")

@@ -16,8 +16,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/client"
-	"fletch/cmd/fletch/config"
-	"fletch/dashboard"
+	"fletch/cmd/fletch/internal/config"
+	"fletch/internal/cluster/dashboard"
 )
 
 func jobReportCommand() *cli.Command {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"fletch/internal/render"
+	"fletch/internal/driver/render"
 )
 
 // commandLine is the key under which the App's Metadata has the words of the command line.

@@ -14,12 +14,12 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"fletch/cmd/fletch/launch"
-	"fletch/internal/auth/mask"
-	"fletch/internal/submit/describe"
-	"fletch/internal/submit/rerun"
+	"fletch/cmd/fletch/internal/build"
+	"fletch/cmd/fletch/internal/launch"
+	"fletch/internal/base/auth/mask"
+	"fletch/internal/cluster/submit/describe"
+	"fletch/internal/driver/rerun"
 	"fletch/local"
-	"fletch/plugins/build"
 )
 
 func runCommand() *cli.Command {

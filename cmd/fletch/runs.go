@@ -7,8 +7,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"fletch/cmd/fletch/launch"
-	"fletch/internal/submit/describe"
+	"fletch/cmd/fletch/internal/launch"
+	"fletch/internal/cluster/submit/describe"
 	"fletch/local"
 )
 

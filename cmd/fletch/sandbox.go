@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"fletch/client"
-	"fletch/cmd/fletch/cluster"
-	"fletch/internal/text/terminal"
-	"fletch/worker/confine"
+	"fletch/cmd/fletch/internal/cluster"
+	"fletch/internal/base/sys/confine"
+	"fletch/internal/base/text/terminal"
 )
 
 // sandboxStatus names the kind of a worker's sandbox.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"fletch/cmd/fletch/config"
-	"fletch/internal/auth/trust"
+	"fletch/cmd/fletch/internal/config"
+	"fletch/internal/base/auth/trust"
 )
 
 // secretSetting is the same for daemons and commands.

@@ -9,9 +9,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"fletch/internal/auth/trust"
-	"fletch/internal/coord/backoff"
-	"fletch/internal/sys/kube"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/base/sys/kube"
 )
 
 func secretWorkerCommand() *cli.Command {

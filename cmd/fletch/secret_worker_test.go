@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"fletch/cmd/fletch/doctor"
-	"fletch/internal/auth/trust"
+	"fletch/cmd/fletch/internal/doctor"
+	"fletch/internal/base/auth/trust"
 )
 
 // TestDoctorOnWorker has the settings of a worker's pod.

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"fletch/client"
-	"fletch/cmd/fletch/config"
-	"fletch/internal/plan"
+	"fletch/cmd/fletch/internal/config"
+	"fletch/internal/base/plan"
 	"fletch/master/state"
 )
 

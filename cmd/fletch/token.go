@@ -8,9 +8,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"fletch/api"
 	"fletch/client"
-	"fletch/cmd/fletch/config"
+	"fletch/cmd/fletch/internal/config"
+	"fletch/internal/cluster/api"
 )
 
 func tokenCommand() *cli.Command {

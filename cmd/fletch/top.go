@@ -12,9 +12,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/client"
-	"fletch/cmd/fletch/top"
-	"fletch/internal/coord/backoff"
-	"fletch/internal/render"
+	"fletch/cmd/fletch/internal/top"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/driver/render"
 )
 
 func jobTopCommand() *cli.Command {

@@ -13,7 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/client"
-	"fletch/internal/render"
+	"fletch/internal/driver/render"
 	"fletch/report"
 )
 

@@ -10,8 +10,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/client"
-	"fletch/cmd/fletch/config"
-	"fletch/internal/text/units"
+	"fletch/cmd/fletch/internal/config"
+	"fletch/internal/base/text/units"
 	"fletch/master/state"
 )
 

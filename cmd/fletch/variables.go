@@ -7,10 +7,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"fletch/internal/diag/failpoint"
-	"fletch/internal/text/spelling"
+	"fletch/cmd/fletch/internal/build"
+	"fletch/internal/base/diag/failpoint"
+	"fletch/internal/base/text/spelling"
 	"fletch/local"
-	"fletch/plugins/build"
 )
 
 // warnUnknownVariables prints a warning for each variable FLETCH_* that no command reads.

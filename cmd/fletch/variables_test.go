@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/text/spelling"
+	"fletch/internal/base/text/spelling"
 	"fletch/local"
 )
 

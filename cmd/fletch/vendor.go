@@ -5,7 +5,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"fletch/cmd/fletch/scaffold"
+	"fletch/cmd/fletch/internal/scaffold"
 )
 
 func vendorCommand() *cli.Command {

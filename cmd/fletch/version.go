@@ -9,7 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch"
-	"fletch/plugins"
+	"fletch/internal/cluster/plugins"
 )
 
 // version identifies a build.

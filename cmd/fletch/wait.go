@@ -12,11 +12,11 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/client"
-	"fletch/cmd/fletch/config"
-	"fletch/internal/render"
-	"fletch/internal/submit/rerun"
-	"fletch/internal/submit/upload"
-	"fletch/internal/text/terminal"
+	"fletch/cmd/fletch/internal/config"
+	"fletch/internal/base/text/terminal"
+	"fletch/internal/cluster/submit/upload"
+	"fletch/internal/driver/render"
+	"fletch/internal/driver/rerun"
 	"fletch/local"
 	"fletch/report"
 )

@@ -8,11 +8,11 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"fletch/cmd/fletch/config"
-	"fletch/internal/auth/trust"
-	"fletch/internal/sys/machine"
-	"fletch/internal/sys/platform"
-	"fletch/internal/sys/xdg"
+	"fletch/cmd/fletch/internal/config"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/base/sys/machine"
+	"fletch/internal/base/sys/platform"
+	"fletch/internal/base/sys/xdg"
 	"fletch/master"
 	"fletch/worker"
 )

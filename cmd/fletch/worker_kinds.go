@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"fletch/cmd/fletch/config"
-	"fletch/internal/plan"
+	"fletch/cmd/fletch/internal/config"
+	"fletch/internal/base/plan"
 	"fletch/master/schedule"
 )
 

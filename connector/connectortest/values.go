@@ -9,7 +9,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // bag counts records by their text.

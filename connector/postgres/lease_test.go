@@ -16,7 +16,7 @@ import (
 
 	"fletch/connector"
 	"fletch/engine/exec"
-	"fletch/internal/coord/lease"
+	"fletch/internal/base/coord/lease"
 )
 
 var lasting, expired = connector.Lease{Term: time.Hour}, connector.Lease{Term: time.Nanosecond}

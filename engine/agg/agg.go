@@ -31,9 +31,9 @@ import (
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/fold"
 	"fletch/engine/internal/operator/aggregate"
-	"fletch/internal/data/clone"
-	"fletch/internal/data/decimal"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/clone"
+	"fletch/internal/base/data/decimal"
+	"fletch/internal/base/data/layout"
 )
 
 // Column says how one field of a result is computed. Make it with a function of this package or of sketch: its fields are not an API.

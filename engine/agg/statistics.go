@@ -10,8 +10,8 @@ import (
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/fold"
 	"fletch/engine/internal/operator/aggregate"
-	"fletch/internal/data/decimal"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/decimal"
+	"fletch/internal/base/data/layout"
 )
 
 // Mean is the arithmetic mean. That of decimals is computed from their exact sum.

@@ -3,7 +3,7 @@ package exec
 import (
 	"slices"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // OnlyJoinsSeeOrder reports whether the order in which records leave the stage's root reaches no operator but joins,

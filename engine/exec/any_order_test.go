@@ -3,7 +3,7 @@ package exec
 import (
 	"testing"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 func TestOnlyJoinsSeeOrder(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"runtime/debug"
 
 	"fletch/fault"
-	"fletch/internal/data/batch"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/plan"
 )
 
 // A task knows which operator is running, and on which record, so that a failure can name both.

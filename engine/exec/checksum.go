@@ -6,9 +6,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/data/rowhash"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/rowhash"
+	"fletch/internal/base/plan"
 )
 
 // Summer computes the checksum of a dataset during one run: see Task.Summers.

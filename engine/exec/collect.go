@@ -6,10 +6,10 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/data/clone"
-	"fletch/internal/data/convert"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/clone"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/base/data/layout"
 )
 
 // longVector is the length from which the fixed costs of a vector are less than those of copying it.

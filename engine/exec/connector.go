@@ -8,7 +8,7 @@ import (
 	"unsafe"
 
 	"fletch/fault"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Connector holds the functions of a source or sink that plan.Connector describes. Package connector makes them, and says what they must do.

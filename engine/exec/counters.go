@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/internal/diag/tally"
+	"fletch/internal/base/diag/tally"
 )
 
 // The limits of counters, as masters keep the counters of each task of a job.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Damage is a reader's error for a file that is truncated or corrupt.

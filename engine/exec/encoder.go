@@ -6,7 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/fault"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // Encoder collects records one by one into batches, and writes these to the port of a node.

@@ -3,8 +3,8 @@ package exec
 import (
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/data/budget"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/budget"
 )
 
 // recordCopies is how many times a task may have a record in memory: as it was read, in a batch, as a function's result, in another batch,

@@ -7,7 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 func TestLargestValue(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // linker builds the consumers of one run, each once.

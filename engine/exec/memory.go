@@ -6,7 +6,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/internal/data/budget"
+	"fletch/internal/base/data/budget"
 )
 
 // minRunBytes is the smallest amount worth spilling as a run. Each run costs memory and a seek when it is read.

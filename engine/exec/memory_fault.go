@@ -6,7 +6,7 @@ import (
 	"runtime"
 	"strings"
 
-	"fletch/internal/sys/noaccess"
+	"fletch/internal/base/sys/noaccess"
 )
 
 // A placeholder is in memory that faults: see package field. Goroutines that run a job's functions call

@@ -9,7 +9,7 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
-	"fletch/internal/data/budget"
+	"fletch/internal/base/data/budget"
 )
 
 // TestHold takes memory for buffers in small increments. They get the share's guaranteed minimum, even if operators of the task hold

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"unsafe"
 
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/layout"
 )
 
 // Output collects the records that an operator makes, and passes them on as vectors. Its owner calls Flush before it returns to the operator

@@ -5,7 +5,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // maxProcessBytes ends a batch of ProcessBatch early, so that many large records in a row do not exhaust the memory.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Operator is a node of the graph with the closures that run it.

@@ -17,7 +17,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 func TestRunStopsEarly(t *testing.T) {

@@ -3,7 +3,7 @@ package exec
 import (
 	"sync/atomic"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Progress is what an attempt has done so far.

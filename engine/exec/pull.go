@@ -8,7 +8,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // Pull decodes the batches of src and feeds their rows to a stream, until the end of src or until the stream wants no more.

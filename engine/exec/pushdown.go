@@ -1,10 +1,10 @@
 package exec
 
 import (
-	"fletch/internal/data/batch"
-	"fletch/internal/data/keyset"
-	"fletch/internal/data/zerocopy"
-	"fletch/internal/plan/where"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/keyset"
+	"fletch/internal/base/data/zerocopy"
+	"fletch/internal/base/plan/where"
 )
 
 // Restricted is a Source that can read less if it knows what its consumers need.

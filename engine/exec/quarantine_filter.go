@@ -11,8 +11,8 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"fletch/fault"
-	"fletch/internal/data/batch"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/plan"
 )
 
 // When a function fails on a record, some of the record's results may already have gone downstream and can't be recalled, so the

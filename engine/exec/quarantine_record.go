@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"fletch/fault"
-	"fletch/internal/plan"
-	"fletch/internal/text/truncate"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/text/truncate"
 )
 
 // FailedRecord is a record on which a function of the job fails, or which its source cannot read.

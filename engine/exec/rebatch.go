@@ -7,7 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"fletch/internal/data/gather"
+	"fletch/internal/base/data/gather"
 )
 
 // Rebatch calls pull, and passes the rows that it adds to out, in batches that end at maxRows or with the row that reaches BatchBytes.

@@ -5,9 +5,9 @@ import (
 	"reflect"
 	"unsafe"
 
-	"fletch/internal/auth/mask"
-	"fletch/internal/data/convert"
-	"fletch/internal/text/truncate"
+	"fletch/internal/base/auth/mask"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/base/text/truncate"
 )
 
 // The limits of what is kept of a record and of an error, in bytes.

@@ -3,7 +3,7 @@ package exec
 import (
 	"slices"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Reordered returns the program as some stages run it: see plan.Reordered. It does not change p, which other plans may use.

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"fletch/internal/data/budget"
+	"fletch/internal/base/data/budget"
 )
 
 const (

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"fletch/internal/data/budget"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/budget"
+	"fletch/internal/base/plan"
 )
 
 // A resource that takes memory is released when the stages that use it are done. A process infers that from the attempts that it gets, so

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/budget"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/budget"
+	"fletch/internal/base/plan"
 )
 
 type closer func()

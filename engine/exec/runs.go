@@ -3,7 +3,7 @@ package exec
 import (
 	"slices"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Runs is a Source that ends after each run of partitions. The stage's root reads each by itself, but the other operators get the records of all.

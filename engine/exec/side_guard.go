@@ -5,7 +5,7 @@ import (
 	"hash/maphash"
 	"unsafe"
 
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // errSideChanged is the mistake of a function that does not treat its side input as read-only.

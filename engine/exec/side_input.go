@@ -7,8 +7,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/data/budget"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/budget"
 )
 
 // ReadSideInput returns all records of a side input, in the order of its partitions and of the attempts that wrote them. The caller must

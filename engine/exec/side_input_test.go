@@ -13,8 +13,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
 	"fletch/fault"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/budget"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/budget"
 )
 
 func TestReadSideInput(t *testing.T) {

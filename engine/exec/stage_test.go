@@ -20,10 +20,10 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/budget"
-	"fletch/internal/plan"
-	"fletch/internal/plan/planner"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/budget"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/plan/planner"
 	_ "fletch/test/seed" // seeds rapid
 )
 

@@ -3,7 +3,7 @@ package exec
 import (
 	"context"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // ListTable returns the files that a source reads of a table.

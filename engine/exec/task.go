@@ -9,11 +9,11 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/engine/coro"
-	"fletch/internal/coord/ratelimit"
-	"fletch/internal/data/budget"
-	"fletch/internal/diag/tally"
-	"fletch/internal/diag/warning"
-	"fletch/internal/plan"
+	"fletch/internal/base/coord/ratelimit"
+	"fletch/internal/base/data/budget"
+	"fletch/internal/base/diag/tally"
+	"fletch/internal/base/diag/warning"
+	"fletch/internal/base/plan"
 )
 
 // Task is one attempt, as its operators see it. The attempt fills in the exported fields. It then calls Program.Run, once per

@@ -6,8 +6,8 @@ import (
 	"reflect"
 	"unsafe"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/layout"
 )
 
 // Top is the order of a TopN, for one task.

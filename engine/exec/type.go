@@ -7,9 +7,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/data/clone"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/clone"
+	"fletch/internal/base/data/layout"
 )
 
 // Type is a type of records. Operators handle records by their addresses, so they are not generic, and are not compiled again for each job.

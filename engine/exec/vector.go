@@ -5,7 +5,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/layout"
 )
 
 const (

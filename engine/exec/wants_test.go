@@ -9,8 +9,8 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/exec"
-	"fletch/internal/data/batch"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/plan"
 )
 
 type sale struct{ Shop, Product int64 }

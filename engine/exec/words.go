@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 	"unsafe"
 
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // Words returns the stream that feeds the words of strings to another stream. It makes no call for each word, as a FlatMap has to.

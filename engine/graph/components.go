@@ -7,7 +7,7 @@ import (
 	"iter"
 
 	"fletch/engine"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // maxRounds is far more than any graph needs. It only keeps a bug from running for ever.

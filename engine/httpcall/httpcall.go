@@ -16,7 +16,7 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/internal/operator/call"
-	"fletch/internal/text/truncate"
+	"fletch/internal/base/text/truncate"
 )
 
 const (

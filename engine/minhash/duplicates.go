@@ -10,7 +10,7 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/graph"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // Duplicates groups texts that match, directly or through other texts. It returns each key but the smallest of its group, with that

@@ -1,11 +1,11 @@
 // Package plan has the types with which a format of your own tells the engine what it reads and writes. They are the
 // fields and arguments of engine.Source and engine.Sink. See docs/reference/formats.md#a-format-of-your-own.
 //
-// They are aliases, and `go doc fletch/internal/plan Input` shows all fields of one. Those that the comments below
+// They are aliases, and `go doc fletch/internal/base/plan Input` shows all fields of one. Those that the comments below
 // name are the API. The engine keeps its own state in the others.
 package plan
 
-import "fletch/internal/plan"
+import "fletch/internal/base/plan"
 
 type (
 	// Input describes what a source reads. For files, set Patterns and Cut, and Multiline if records may span lines.

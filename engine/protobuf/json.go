@@ -14,7 +14,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"fletch/internal/data/convert"
+	"fletch/internal/base/data/convert"
 )
 
 // jsonText stores a message as protojson does.

@@ -17,8 +17,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"fletch/internal/data/convert"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/base/data/zerocopy"
 )
 
 func init() { convert.Message = conversionOf }

@@ -6,7 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/runtime/protoimpl"
 
-	"fletch/internal/data/convert"
+	"fletch/internal/base/data/convert"
 )
 
 var extensionsType = reflect.TypeFor[protoimpl.ExtensionFields]()

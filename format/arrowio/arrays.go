@@ -11,7 +11,7 @@ import (
 	flatbuffers "github.com/google/flatbuffers/go"
 
 	"fletch/format/internal/arrowconv"
-	"fletch/internal/data/arrowmeta"
+	"fletch/internal/base/data/arrowmeta"
 )
 
 // loader builds arrays from message bodies.

@@ -13,8 +13,8 @@ import (
 	"fletch/format/internal/writecheck"
 	"fletch/format/sink"
 	"fletch/format/source"
-	"fletch/internal/plan"
-	"fletch/internal/plan/where"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/plan/where"
 )
 
 // Read returns the records of the Arrow files and streams that the patterns name. Each pattern is a path, a directory (all

@@ -10,9 +10,9 @@ import (
 	flatbuffers "github.com/google/flatbuffers/go"
 
 	"fletch/format/internal/input/inputtest"
-	"fletch/internal/data/arrowmeta"
-	"fletch/internal/data/batch"
-	"fletch/internal/files/storagetest"
+	"fletch/internal/base/data/arrowmeta"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/files/storagetest"
 )
 
 // TestSharedNames reads a schema of many fields that all have one long name, which would take much more memory than the file.

@@ -7,7 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/internal/data/arrowmeta"
+	"fletch/internal/base/data/arrowmeta"
 )
 
 // dictionary has the values that the batches of some columns refer to by index.

@@ -9,8 +9,8 @@ import (
 
 	"fletch/format/internal/arrowconv"
 	"fletch/format/internal/drift"
-	"fletch/internal/files/columns"
-	"fletch/internal/files/readnotes"
+	"fletch/internal/base/files/columns"
+	"fletch/internal/base/files/readnotes"
 )
 
 // noteUnread notes the columns of the file that no field takes.

@@ -13,7 +13,7 @@ import (
 	"fletch/format/arrowio"
 	"fletch/format/parquetio"
 	"fletch/format/sink"
-	"fletch/internal/diag/faulttest"
+	"fletch/internal/base/diag/faulttest"
 	"fletch/local"
 )
 

@@ -13,10 +13,10 @@ import (
 	"fletch/fault"
 	"fletch/format/internal/arrowconv"
 	"fletch/format/internal/dirs"
-	"fletch/internal/data/arrowmeta"
-	"fletch/internal/files/content"
-	"fletch/internal/files/provider"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/arrowmeta"
+	"fletch/internal/base/files/content"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/plan"
 )
 
 // file reads one range of a file. Only one goroutine may use it at a time.

@@ -7,7 +7,7 @@ import (
 
 	flatbuffers "github.com/google/flatbuffers/go"
 
-	"fletch/internal/data/arrowmeta"
+	"fletch/internal/base/data/arrowmeta"
 )
 
 // part is one column of a record batch: its length and its buffers.

@@ -17,7 +17,7 @@ import (
 	"fletch/format/arrowio/internal/pool"
 	"fletch/format/internal/arrowconv"
 	"fletch/format/internal/input"
-	"fletch/internal/data/arrowmeta"
+	"fletch/internal/base/data/arrowmeta"
 )
 
 // maxAnswerBytes limits the memory for decoding one answer. A stream has no size that its lengths could be compared with.

@@ -6,7 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/format/internal/input"
-	"fletch/internal/data/arrowmeta"
+	"fletch/internal/base/data/arrowmeta"
 )
 
 // aheadBatches is how many batches have their descriptions fetched at a time.

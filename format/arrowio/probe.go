@@ -11,10 +11,10 @@ import (
 	"fletch/format/internal/arrowconv"
 	"fletch/format/internal/cast"
 	"fletch/format/internal/input"
-	"fletch/internal/data/arrowmeta"
-	"fletch/internal/files/provider"
-	"fletch/internal/plan"
-	"fletch/internal/probe"
+	"fletch/internal/base/data/arrowmeta"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/probe"
 )
 
 // Open implements probe.Format.

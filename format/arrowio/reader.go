@@ -11,9 +11,9 @@ import (
 	"fletch/format/internal/dirs"
 	"fletch/format/internal/input"
 	"fletch/format/internal/missingfield"
-	"fletch/internal/data/gather"
-	"fletch/internal/files/readnotes"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/gather"
+	"fletch/internal/base/files/readnotes"
+	"fletch/internal/base/plan"
 )
 
 // settings are what a reader needs from its task.

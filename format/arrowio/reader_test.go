@@ -24,11 +24,11 @@ import (
 
 	"fletch/fault"
 	"fletch/format/internal/input/inputtest"
-	"fletch/internal/data/batch"
-	"fletch/internal/diag/faulttest"
-	"fletch/internal/files/provider"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -1,6 +1,6 @@
 package arrowio
 
-import "fletch/internal/plan"
+import "fletch/internal/base/plan"
 
 // sampler chooses the rows of a sample. See plan.Split.OneIn.
 type sampler struct {

@@ -7,7 +7,7 @@ import (
 	flatbuffers "github.com/google/flatbuffers/go"
 
 	"fletch/format/internal/arrowconv"
-	"fletch/internal/data/arrowmeta"
+	"fletch/internal/base/data/arrowmeta"
 )
 
 // schema says which columns a file has.

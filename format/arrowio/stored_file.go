@@ -10,9 +10,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	flatbuffers "github.com/google/flatbuffers/go"
 
-	"fletch/internal/data/arrowmeta"
-	"fletch/internal/files/provider"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/arrowmeta"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/plan"
 )
 
 // storedFile is an open file. Lengths that the file names are compared with its size before anything of that length is allocated.

@@ -11,9 +11,9 @@ import (
 	flatbuffers "github.com/google/flatbuffers/go"
 
 	"fletch/format/internal/input/inputtest"
-	"fletch/internal/data/arrowmeta"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/probe"
+	"fletch/internal/base/data/arrowmeta"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/driver/probe"
 )
 
 // changedStream returns a stream with the columns V and ID, after a change to the metadata of V. The library can't write such types.

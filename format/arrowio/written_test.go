@@ -9,7 +9,7 @@ import (
 	"fletch/fault"
 	"fletch/format/arrowio"
 	"fletch/format/parquetio"
-	"fletch/internal/diag/faulttest"
+	"fletch/internal/base/diag/faulttest"
 	"fletch/local"
 )
 

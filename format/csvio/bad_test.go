@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/data/batch"
-	"fletch/internal/diag/faulttest"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
 )
 
 // order is a record whose fields can be wrong in many ways.

@@ -7,8 +7,8 @@ import (
 	"io"
 
 	"fletch/format/internal/input"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/plan"
 )
 
 // settings says how the files of a split are read.

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"fletch/format/internal/input"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/plan"
 )
 
 // maxPeekBytes limits how much of a range is buffered while its first record is being located.

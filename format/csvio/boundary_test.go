@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"fletch/format/internal/input/inputtest"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
-	"fletch/internal/plan/planner"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/plan/planner"
 )
 
 // unquoted returns a file of at least the given size, with two columns and no quotes.

@@ -15,8 +15,8 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/fault"
-	"fletch/internal/data/batch"
-	"fletch/internal/diag/faulttest"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/diag/faulttest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

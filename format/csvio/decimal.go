@@ -8,7 +8,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
-	"fletch/internal/data/decimal"
+	"fletch/internal/base/data/decimal"
 )
 
 // parseUnits returns the parser of decimals with a number of places. It handles only the common forms.

@@ -14,10 +14,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/format/internal/jsontext"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/data/decimal"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/data/decimal"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // fields are the fields of one column in all records of a text.

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/files/storagetest"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/files/storagetest"
 )
 
 // A column without values allocates no more than one with values: nothing is allocated for single fields.

@@ -14,9 +14,9 @@ import (
 	"fletch/format/csvio"
 	"fletch/format/sink"
 	"fletch/format/source"
-	"fletch/internal/diag/faulttest"
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/objecttest"
+	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/objecttest"
 	"fletch/local"
 )
 

@@ -12,9 +12,9 @@ import (
 
 	"fletch/format/internal/drift"
 	"fletch/format/internal/input"
-	"fletch/internal/files/columns"
-	"fletch/internal/files/content"
-	"fletch/internal/files/readnotes"
+	"fletch/internal/base/files/columns"
+	"fletch/internal/base/files/content"
+	"fletch/internal/base/files/readnotes"
 )
 
 // noteUnread notes the columns of a block that no field has taken, and such members of the JSON in its cells.

@@ -4,9 +4,9 @@ import (
 	"testing"
 
 	"fletch/fault"
-	"fletch/internal/data/batch"
-	"fletch/internal/diag/faulttest"
-	"fletch/internal/files/storagetest"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/files/storagetest"
 )
 
 // checkExact expects an error that says what is lost, or none if that is empty. Without the option, each field is a number.

@@ -3,7 +3,7 @@ package csvio
 import (
 	"bytes"
 
-	"fletch/internal/files/content"
+	"fletch/internal/base/files/content"
 )
 
 // fastPathBytes is how much text the fast path searches for marks (delimiters and newlines) at once. Their offsets fit

@@ -12,7 +12,7 @@ import (
 
 	"fletch/format/internal/dirs"
 	"fletch/format/internal/input"
-	"fletch/internal/text/units"
+	"fletch/internal/base/text/units"
 )
 
 // byteOrderMark may be at the beginning of a file.

@@ -12,8 +12,8 @@ import (
 	"fletch/fault"
 	"fletch/format/csvio"
 	"fletch/format/source"
-	"fletch/internal/diag/faulttest"
-	"fletch/internal/files/storagetest"
+	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/files/storagetest"
 	"fletch/local"
 )
 

@@ -6,7 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/format/internal/jsontext"
-	"fletch/internal/data/convert"
+	"fletch/internal/base/data/convert"
 )
 
 // layout maps the columns of a batch to the columns of a file.

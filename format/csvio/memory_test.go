@@ -12,9 +12,9 @@ import (
 	"fletch/fault"
 	"fletch/format/internal/input"
 	"fletch/format/internal/input/inputtest"
-	"fletch/internal/diag/faulttest"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
+	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
 )
 
 type countedMemory interface {

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/data/decimal"
-	"fletch/internal/files/storagetest"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/decimal"
+	"fletch/internal/base/files/storagetest"
 )
 
 // How values in the forms of people and programs are read, or what the error says.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"fletch/internal/text/timetext"
+	"fletch/internal/base/text/timetext"
 )
 
 // hint is an error that says what to do about a field.

@@ -14,7 +14,7 @@ import (
 	"fletch/format/internal/form"
 	"fletch/format/sink"
 	"fletch/format/source"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Option configures how Read reads files. The options of package source can be assigned to it.

@@ -4,7 +4,7 @@ import (
 	"sync"
 
 	"fletch/format/internal/input"
-	"fletch/internal/data/bufpool"
+	"fletch/internal/base/data/bufpool"
 )
 
 // peeked keeps adjacent bytes of the current file that were read in advance, until they are read again. It is the memory of a reader, so that

@@ -7,7 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
-	"fletch/internal/probe"
+	"fletch/internal/driver/probe"
 )
 
 // Open implements probe.Format. The options must include Delimiter.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // quoteless holds the stretches of files in which the readers of one source have seen no quote. No quoted field can span a stretch that is longer than

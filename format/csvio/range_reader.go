@@ -7,9 +7,9 @@ import (
 
 	"fletch/fault"
 	"fletch/format/internal/input"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/files/listing"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/files/listing"
+	"fletch/internal/base/plan"
 )
 
 const (

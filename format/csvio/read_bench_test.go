@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"fletch/format/internal/input/inputtest"
-	"fletch/internal/data/batch"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/plan"
 )
 
 // grouping is a record of the db-benchmark's group-by data.

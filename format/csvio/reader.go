@@ -7,8 +7,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/format/internal/input"
-	"fletch/internal/files/readnotes"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/readnotes"
+	"fletch/internal/base/plan"
 )
 
 // maxLineLimit keeps offsets in a text within the 31 bits that a span has for them.

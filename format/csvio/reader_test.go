@@ -16,8 +16,8 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/format/internal/input/inputtest"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
 )
 
 // textColumns is the schema of n string columns.

@@ -10,10 +10,10 @@ import (
 
 	"fletch/fault"
 	"fletch/format/source"
-	"fletch/internal/data/batch"
-	"fletch/internal/diag/faulttest"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
 )
 
 // part is a record of a file that people edit by hand.

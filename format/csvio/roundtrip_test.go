@@ -12,9 +12,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"pgregory.net/rapid"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/data/decimal"
-	"fletch/internal/files/storagetest"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/decimal"
+	"fletch/internal/base/files/storagetest"
 )
 
 type (

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"unsafe"
 
-	"fletch/internal/files/content"
+	"fletch/internal/base/files/content"
 )
 
 // padding is the number of bytes after a text that may be read but have no meaning. They let the scanner look at eight

@@ -9,9 +9,9 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/format/internal/input/inputtest"
-	"fletch/internal/diag/faulttest"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
+	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
 )
 
 // open opens the job's only source.

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"time"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/text/timetext"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/text/timetext"
 )
 
 // timeParser parses the times of a column.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/text/timetext"
+	"fletch/internal/base/text/timetext"
 )
 
 // timeLayout is a layout that was given to Read.

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"fletch/internal/files/storagetest"
+	"fletch/internal/base/files/storagetest"
 )
 
 // How times are read with layouts given to Read, or what the error says.

@@ -6,7 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"fletch/internal/files/storagetest"
+	"fletch/internal/base/files/storagetest"
 )
 
 // times are valid times, almost valid ones, and other texts.

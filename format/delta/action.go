@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"fletch/format/internal/table"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // action is a line of a commit. The types of its fields also read checkpoints. The decoders of JSON and Parquet both ignore the case of names.

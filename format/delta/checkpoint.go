@@ -14,8 +14,8 @@ import (
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/table"
 	"fletch/format/parquetio"
-	"fletch/internal/data/batch"
-	"fletch/internal/probe"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/driver/probe"
 )
 
 // maxOpenParts is how many files of a checkpoint are read at once. Each may take probe.Share.

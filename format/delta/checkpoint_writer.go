@@ -17,7 +17,7 @@ import (
 	"fletch/format/internal/form"
 	"fletch/format/internal/tablesink"
 	"fletch/format/sink"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // Checkpoint writes a classic checkpoint of a try's version, if one is due. It leaves out later versions, because their

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/format/internal/table"
-	"fletch/internal/text/units"
+	"fletch/internal/base/text/units"
 )
 
 const (

@@ -14,8 +14,8 @@ import (
 	"fletch/engine"
 	"fletch/format/internal/table"
 	"fletch/format/source"
-	"fletch/internal/plan/where"
-	"fletch/internal/probe"
+	"fletch/internal/base/plan/where"
+	"fletch/internal/driver/probe"
 )
 
 // Read returns the rows of the latest version of a table. name is the path or the URL of the directory that contains _delta_log. The fields

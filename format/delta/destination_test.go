@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"fletch/format/internal/tablesink"
-	"fletch/internal/sys/vfs"
-	"fletch/internal/sys/vfs/memfs"
+	"fletch/internal/base/sys/vfs"
+	"fletch/internal/base/sys/vfs/memfs"
 )
 
 // A writer has died between the link and the sync of its commit.

@@ -17,7 +17,7 @@ import (
 
 	"fletch/engine"
 	"fletch/format/parquetio"
-	"fletch/internal/probe"
+	"fletch/internal/driver/probe"
 	"fletch/local"
 )
 

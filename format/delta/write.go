@@ -9,7 +9,7 @@ import (
 	"fletch/engine"
 	"fletch/format/internal/tablesink"
 	"fletch/format/sink"
-	"fletch/internal/files/fileref"
+	"fletch/internal/base/files/fileref"
 )
 
 const writeOp = "delta.Write"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"fletch/format/internal/table"
-	"fletch/internal/text/timetext"
+	"fletch/internal/base/text/timetext"
 )
 
 const (

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"fletch/format/internal/table"
-	"fletch/internal/files/fileref"
-	"fletch/internal/text/timetext"
+	"fletch/internal/base/files/fileref"
+	"fletch/internal/base/text/timetext"
 )
 
 // observe looks at a file for partitionTimes.evidence.

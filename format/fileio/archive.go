@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"fletch/fault"
-	"fletch/internal/files/content"
+	"fletch/internal/base/files/content"
 )
 
 // archive returns the regular members of an archive, and its links, which can't be opened.

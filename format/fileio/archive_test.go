@@ -17,7 +17,7 @@ import (
 	"fletch/engine"
 	"fletch/format/fileio"
 	"fletch/format/textio"
-	"fletch/internal/files/storagetest"
+	"fletch/internal/base/files/storagetest"
 	"fletch/local"
 )
 

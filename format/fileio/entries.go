@@ -13,8 +13,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/format/internal/input"
-	"fletch/internal/data/batch"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/plan"
 )
 
 // entry is a record of the source: it names a file or a member. The quarantine shows it, and identifies the file by it.

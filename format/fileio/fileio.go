@@ -9,8 +9,8 @@ import (
 	"fletch/engine"
 	"fletch/engine/exec"
 	"fletch/format/source"
-	"fletch/internal/data/batch"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/plan"
 )
 
 // File is a file, or a member of an archive.

@@ -23,7 +23,7 @@ import (
 	"fletch/format/fileio"
 	"fletch/format/source"
 	"fletch/format/textio"
-	"fletch/internal/files/storagetest"
+	"fletch/internal/base/files/storagetest"
 	"fletch/local"
 )
 

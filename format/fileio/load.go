@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/format/internal/input"
-	"fletch/internal/data/bufpool"
+	"fletch/internal/base/data/bufpool"
 )
 
 // Content of an unknown length is read in buffers, which grow from minBuffer to maxBuffer bytes.

@@ -15,9 +15,9 @@ import (
 
 	"fletch/engine"
 	"fletch/format/fileio"
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/objecttest"
-	"fletch/internal/files/provider"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/objecttest"
+	"fletch/internal/base/files/provider"
 	"fletch/local"
 )
 

@@ -10,9 +10,9 @@ import (
 	"fletch/engine"
 	"fletch/fault"
 	"fletch/format/internal/input"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/files/provider"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/plan"
 )
 
 // chunkBytes is how much is read from storage at once. Chunks are aligned, so a store sees sequential reads and reads ahead.

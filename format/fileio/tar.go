@@ -11,8 +11,8 @@ import (
 
 	"fletch/engine"
 	"fletch/format/internal/input"
-	"fletch/internal/files/content"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/content"
+	"fletch/internal/base/plan"
 )
 
 // tarArchive reads a tar archive from front to back. Members have no checksums, so every error is one of the whole archive.

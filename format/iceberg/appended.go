@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/format/internal/table"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // commit is a snapshot after the position of the last run.

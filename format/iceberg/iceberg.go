@@ -16,8 +16,8 @@ import (
 	"fletch/format/iceberg/internal/catalog"
 	"fletch/format/internal/table"
 	"fletch/format/source"
-	"fletch/internal/plan/where"
-	"fletch/internal/probe"
+	"fletch/internal/base/plan/where"
+	"fletch/internal/driver/probe"
 )
 
 // Read returns the rows of a table. The fields of T find their columns as in parquetio.Read, by the names in the table's schema. name is one of:

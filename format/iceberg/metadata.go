@@ -12,7 +12,7 @@ import (
 	"github.com/klauspost/compress/gzip"
 
 	"fletch/format/internal/table"
-	"fletch/internal/text/units"
+	"fletch/internal/base/text/units"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 
 	"fletch/format/iceberg/internal/catalog"
 	"fletch/format/internal/table"
-	"fletch/internal/files/provider"
+	"fletch/internal/base/files/provider"
 )
 
 const (

@@ -13,8 +13,8 @@ import (
 	"fletch/format/iceberg/internal/catalog"
 	"fletch/format/internal/table"
 	"fletch/format/internal/tablesink"
-	"fletch/internal/commit/dirstore"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/commit/dirstore"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/format/internal/table"
-	"fletch/internal/plan/where"
+	"fletch/internal/base/plan/where"
 	_ "fletch/test/seed" // seeds rapid
 )
 

@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"fletch/format/internal/lines"
-	"fletch/internal/data/batch"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
 )
 
 // numbered fits every object, so an inner one that is taken for a record shows up. Those have the number 0.

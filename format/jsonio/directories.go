@@ -9,7 +9,7 @@ import (
 
 	"fletch/format/internal/dirs"
 	"fletch/format/internal/jsontext"
-	"fletch/internal/data/convert"
+	"fletch/internal/base/data/convert"
 )
 
 // directoryValue returns what the directories of a file give one of the fields, as JSON, or nil. They may have its exact Go name, as in CSV.

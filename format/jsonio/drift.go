@@ -8,7 +8,7 @@ import (
 
 	"fletch/format/internal/drift"
 	"fletch/format/internal/input"
-	"fletch/internal/files/columns"
+	"fletch/internal/base/files/columns"
 )
 
 // CompareColumns says how the writer's columns differ from the first records of an earlier part.

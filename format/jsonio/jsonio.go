@@ -17,9 +17,9 @@ import (
 	"fletch/format/internal/writecheck"
 	"fletch/format/sink"
 	"fletch/format/source"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/convert"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/base/plan"
 )
 
 // Read returns the records of the JSON files that the patterns name. Each pattern is a path, a directory (all files below

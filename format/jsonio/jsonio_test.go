@@ -14,7 +14,7 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/fault"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -4,7 +4,7 @@ import (
 	"fletch/engine"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/lines"
-	"fletch/internal/probe"
+	"fletch/internal/driver/probe"
 )
 
 // Open implements probe.Format.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/plan"
 )
 
 // grouping is a record of the db-benchmark's group-by data.

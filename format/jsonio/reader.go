@@ -17,8 +17,8 @@ import (
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/lines"
 	"fletch/format/internal/missingfield"
-	"fletch/internal/files/readnotes"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/readnotes"
+	"fletch/internal/base/plan"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/missingfield"
-	"fletch/internal/files/content"
+	"fletch/internal/base/files/content"
 )
 
 const (

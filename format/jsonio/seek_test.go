@@ -7,8 +7,8 @@ import (
 
 	"fletch/fault"
 	"fletch/format/internal/input/inputtest"
-	"fletch/internal/diag/faulttest"
-	"fletch/internal/files/storagetest"
+	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/files/storagetest"
 )
 
 func TestRecordsAt(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"fletch/engine"
 	"fletch/engine/exec"
 	"fletch/format/internal/input/inputtest"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
 )
 
 // In a task, the next block is read while the records of the last one are. A reader may be closed meanwhile.

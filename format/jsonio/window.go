@@ -6,8 +6,8 @@ import (
 	"fletch/format/internal/input"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/lines"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/plan"
 )
 
 // window is the part of a file's text that is being read. It is usually one chunk of the file. If a record continues in the

@@ -15,8 +15,8 @@ import (
 
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // assembler builds the columns of a batch from column batches with equal row counts. Parquet stores a nested field as the levels of the

@@ -11,7 +11,7 @@ import (
 	"fletch/format/internal/exact"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // maxBoundBytes is the length to which bounds of strings are cut.

@@ -9,7 +9,7 @@ import (
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 	"fletch/format/parquetio/internal/zstdenc"
-	"fletch/internal/data/bufpool"
+	"fletch/internal/base/data/bufpool"
 )
 
 // pageBytes is the size at which a page ends, before it is encoded.

@@ -5,8 +5,8 @@ import (
 
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // columnBatch holds the entries that were read from one column. An entry is a value, a null or an empty list. The values are as the file

@@ -9,9 +9,9 @@ import (
 	"fletch/format/internal/cast"
 	"fletch/format/internal/dirs"
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/data/convert"
-	"fletch/internal/plan/where"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/base/plan/where"
 )
 
 // filter is a condition on the rows of a file. Rows are numbered from the beginning of a batch, and are in ascending order.

@@ -13,11 +13,11 @@ import (
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/data/purego"
-	"fletch/internal/data/zerocopy"
-	"fletch/internal/plan/where"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/data/purego"
+	"fletch/internal/base/data/zerocopy"
+	"fletch/internal/base/plan/where"
 )
 
 // function matches the rows for whose value in a column a function of the job returns true.

@@ -9,9 +9,9 @@ import (
 	"fletch/engine/exec"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/keyset"
-	"fletch/internal/data/zerocopy"
-	"fletch/internal/plan/where"
+	"fletch/internal/base/data/keyset"
+	"fletch/internal/base/data/zerocopy"
+	"fletch/internal/base/plan/where"
 )
 
 // member matches the rows whose key in a column is in a set.

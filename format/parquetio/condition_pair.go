@@ -9,8 +9,8 @@ import (
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/zerocopy"
-	"fletch/internal/plan/where"
+	"fletch/internal/base/data/zerocopy"
+	"fletch/internal/base/plan/where"
 )
 
 // pair compares two columns.

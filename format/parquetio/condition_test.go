@@ -15,10 +15,10 @@ import (
 	"fletch/engine"
 	"fletch/fault"
 	"fletch/format/internal/input/inputtest"
-	"fletch/internal/data/batch"
-	"fletch/internal/diag/faulttest"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
 )
 
 // testdata returns the files whose names begin with a prefix.

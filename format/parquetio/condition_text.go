@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // matchTexts keeps the rows whose strings pass the test of a filter. All have one. An entry of a dictionary is tested once.

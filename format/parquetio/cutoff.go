@@ -6,7 +6,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/format/internal/parquet"
-	"fletch/internal/plan/where"
+	"fletch/internal/base/plan/where"
 )
 
 // cutoff matches the rows that may still be among the first of an order. Rows that equal the cutoff match, so ties are left to the TopN.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"fletch/engine"
-	"fletch/internal/data/purego"
+	"fletch/internal/base/data/purego"
 	"fletch/local"
 	"fletch/test/gobuild"
 	"fletch/test/seed"

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"fletch/engine"
-	"fletch/internal/data/decimal"
+	"fletch/internal/base/data/decimal"
 	"fletch/local"
 )
 

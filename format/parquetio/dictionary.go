@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"fletch/format/internal/flat"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // maxDictBytes is the size at which a dictionary is complete. Pages with other values are then written without it.

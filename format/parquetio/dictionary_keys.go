@@ -8,8 +8,8 @@ import (
 
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // hashedKey is set in the keys that are hashes.

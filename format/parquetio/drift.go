@@ -6,9 +6,9 @@ import (
 
 	"fletch/format/internal/drift"
 	"fletch/format/internal/parquet"
-	"fletch/internal/files/columns"
-	"fletch/internal/files/readnotes"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/columns"
+	"fletch/internal/base/files/readnotes"
+	"fletch/internal/base/plan"
 )
 
 // noteUnread notes the columns of a file that no field takes.

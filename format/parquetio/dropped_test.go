@@ -8,9 +8,9 @@ import (
 	"fletch/engine/exec"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/tablescan"
-	"fletch/internal/data/keyset"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/keyset"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
 )
 
 // countingRestriction keeps the rows that have one of some keys in a column.

@@ -12,10 +12,10 @@ import (
 	"fletch/fault"
 	"fletch/format/internal/input"
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/files/content"
-	"fletch/internal/files/provider"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/files/content"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/plan"
 )
 
 // taskEnv is what a reader needs from its task.

@@ -13,7 +13,7 @@ import (
 
 	"fletch"
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 func TestCreatedBy(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"weak"
 
 	"fletch/format/internal/parquet"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // footers lets the tasks of one source share the footers of the files that they divide. A footer has only the columns that this source needs.

@@ -20,7 +20,7 @@ import (
 
 	"fletch/engine"
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // hit is a row of a log.

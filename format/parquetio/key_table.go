@@ -3,7 +3,7 @@ package parquetio
 import (
 	"math/bits"
 
-	"fletch/internal/data/bufpool"
+	"fletch/internal/base/data/bufpool"
 )
 
 // keyTable numbers distinct keys in the order in which they come. It is a hash table with open addressing.

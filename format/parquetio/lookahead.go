@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"fletch/format/internal/input"
-	"fletch/internal/files/readnotes"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/readnotes"
+	"fletch/internal/base/plan"
 )
 
 const (

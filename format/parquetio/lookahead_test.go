@@ -17,13 +17,13 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/format/internal/input/inputtest"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/keyset"
-	"fletch/internal/files/object/objecttest"
-	"fletch/internal/files/provider"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
-	"fletch/internal/probe"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/keyset"
+	"fletch/internal/base/files/object/objecttest"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/probe"
 	"fletch/test/seed"
 )
 

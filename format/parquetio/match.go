@@ -10,7 +10,7 @@ import (
 	"fletch/format/internal/cast"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/convert"
+	"fletch/internal/base/data/convert"
 )
 
 // field is a column of the records, or a part of one, and the place in a file where its values are.

@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"fletch/format/internal/input"
-	"fletch/internal/data/budget"
+	"fletch/internal/base/data/budget"
 )
 
 // memoryAccount counts the memory of a reader's buffers.

@@ -9,8 +9,8 @@ import (
 	"fletch/format/internal/dirs"
 	"fletch/format/internal/missingfield"
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/convert"
-	"fletch/internal/plan/where"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/base/plan/where"
 )
 
 // seenNames collects the columns that the files of a split have. Partial accepts a file that lacks one, so it would hide a wrong name.

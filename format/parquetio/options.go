@@ -11,8 +11,8 @@ import (
 	"fletch/format/internal/writecheck"
 	"fletch/format/sink"
 	"fletch/format/source"
-	"fletch/internal/data/convert"
-	"fletch/internal/plan/where"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/base/plan/where"
 )
 
 // Option configures how Read reads files. The options of package source can be assigned to it.

@@ -14,8 +14,8 @@ import (
 	"fletch/format/internal/exact"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/zerocopy"
-	"fletch/internal/plan/where"
+	"fletch/internal/base/data/zerocopy"
+	"fletch/internal/base/plan/where"
 )
 
 // ordering turns the stored values of a column into keys that compare as the values do: int32, int64 or strings. Conditions compare keys,

@@ -2,7 +2,7 @@ package parquetio
 
 import (
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/bufpool"
+	"fletch/internal/base/data/bufpool"
 )
 
 // allLevels reads the levels of a data page. It returns the data after them, and the number of values.

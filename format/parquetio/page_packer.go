@@ -8,7 +8,7 @@ import (
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 	"fletch/format/parquetio/internal/zstdenc"
-	"fletch/internal/data/bufpool"
+	"fletch/internal/base/data/bufpool"
 )
 
 // pagePacker encodes and compresses a page. Writers take one only for that time, so a process has about one for each

@@ -7,7 +7,7 @@ import (
 
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/bufpool"
+	"fletch/internal/base/data/bufpool"
 )
 
 // The strings of a PLAIN page are not copied out of it. A part of the page becomes a dictionary for one batch, so conditions select indices.

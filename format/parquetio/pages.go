@@ -9,7 +9,7 @@ import (
 
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/bufpool"
+	"fletch/internal/base/data/bufpool"
 )
 
 // pages reads the pages of a column chunk.

@@ -15,7 +15,7 @@ import (
 	"fletch/format/internal/writecheck"
 	"fletch/format/sink"
 	"fletch/format/source"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Read returns the records of the Parquet files that a pattern names: a path, a directory (all files below it) or a glob, in which ** matches

@@ -8,7 +8,7 @@ import (
 
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/convert"
+	"fletch/internal/base/data/convert"
 )
 
 // cuts returns the ways to divide a path at a dot, with the longest first name first. Names may have dots themselves.

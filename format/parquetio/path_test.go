@@ -11,7 +11,7 @@ import (
 	"fletch/engine"
 	"fletch/format/source"
 	"fletch/format/textio"
-	"fletch/internal/files/storagetest"
+	"fletch/internal/base/files/storagetest"
 	"fletch/local"
 )
 

@@ -5,8 +5,8 @@ import (
 
 	"fletch/engine"
 	"fletch/format/internal/parquet"
-	"fletch/internal/plan"
-	"fletch/internal/probe"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/probe"
 )
 
 // Open implements probe.Format.

@@ -18,11 +18,11 @@ import (
 	"fletch/engine"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/zerocopy"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
-	"fletch/internal/plan/where"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/zerocopy"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/plan/where"
 )
 
 // fileOf writes row groups of pages of records. The writer has the metadata.

@@ -14,9 +14,9 @@ import (
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/parquet"
 	"fletch/format/source"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
-	"fletch/internal/plan/where"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/plan/where"
 	"fletch/local"
 	"fletch/test/seed"
 )

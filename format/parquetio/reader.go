@@ -11,7 +11,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/format/internal/parquet"
 	"fletch/format/internal/tablescan"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 const (

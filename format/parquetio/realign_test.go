@@ -9,7 +9,7 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/exec"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 	"fletch/local"
 	"fletch/test/seed"
 )

@@ -8,7 +8,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/format/internal/cast"
-	"fletch/internal/plan/where"
+	"fletch/internal/base/plan/where"
 )
 
 // Restrict implements exec.Restricted.

@@ -11,7 +11,7 @@ import (
 	"fletch/format/internal/input"
 	"fletch/format/internal/parquet"
 	"fletch/format/internal/tablescan"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // scan is an open file, in which the columns of the records and of the conditions were found.

@@ -7,7 +7,7 @@ import (
 
 	"fletch/format/internal/parquet"
 	"fletch/format/internal/tablescan"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // scanner implements tablescan.Scanner.

@@ -5,8 +5,8 @@ import (
 
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // The methods in this file take a selection: ascending numbers of rows, counted from the beginning of the reader's batch.

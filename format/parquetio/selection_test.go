@@ -27,11 +27,11 @@ import (
 	"fletch/format/internal/flat"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/keyset"
-	"fletch/internal/data/zerocopy"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/keyset"
+	"fletch/internal/base/data/zerocopy"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
 	"fletch/test/seed"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/bufpool"
+	"fletch/internal/base/data/bufpool"
 )
 
 // sharedPages lets the tasks of a process that divide a row group decompress its large pages once. Some writers put a

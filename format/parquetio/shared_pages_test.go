@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"fletch/format/internal/input/inputtest"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
 	"fletch/test/seed"
 )
 

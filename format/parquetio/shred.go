@@ -10,8 +10,8 @@ import (
 	"fletch/format/internal/flat"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // entries are what a column stores for the rows of an array: a value, a null or an empty list each, with their levels.

@@ -4,7 +4,7 @@ import (
 	"sort"
 
 	"fletch/format/internal/parquet"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // blockBytes is the size of a block. A larger row group is divided into blocks with equal row counts, so that the tasks of a file with a single

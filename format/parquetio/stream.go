@@ -4,7 +4,7 @@ import (
 	"bytes"
 
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/bufpool"
+	"fletch/internal/base/data/bufpool"
 )
 
 // stream reads the pages of one column chunk from front to back. It keeps one read ahead of its user.

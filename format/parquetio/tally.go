@@ -7,7 +7,7 @@ import (
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 	"fletch/format/internal/tablescan"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // tally collects the statistics of a column for a table's metadata. The footer's statistics don't serve: Spark answers

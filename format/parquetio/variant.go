@@ -12,7 +12,7 @@ import (
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // A VARIANT is a group with the columns metadata and value, which hold a binary encoding of any JSON-like value. A writer may shred it: it

@@ -9,7 +9,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"fletch/format/internal/jsontext"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // errVariant continues a sentence that begins with the column.

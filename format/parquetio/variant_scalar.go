@@ -11,8 +11,8 @@ import (
 
 	"fletch/format/internal/cast"
 	"fletch/format/internal/jsontext"
-	"fletch/internal/data/decimal"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/decimal"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // primitive is the type of a value in the binary encoding of a VARIANT.

@@ -13,8 +13,8 @@ import (
 
 	"fletch/engine"
 	"fletch/format/internal/input/inputtest"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
 	"fletch/local"
 )
 

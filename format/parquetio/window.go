@@ -10,7 +10,7 @@ import (
 
 	"fletch/fault"
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/gather"
+	"fletch/internal/base/data/gather"
 )
 
 // window is the rows from which a batch is made. Each condition reads its columns and drops rows. Then the other columns are read, and

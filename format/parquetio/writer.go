@@ -10,7 +10,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/format/internal/parquet"
-	"fletch/internal/data/gather"
+	"fletch/internal/base/data/gather"
 )
 
 const (

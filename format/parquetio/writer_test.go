@@ -12,9 +12,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/format/internal/input/inputtest"
-	"fletch/internal/data/batch"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
 )
 
 // TestWriterIgnoresBatches writes the same rows in batches of several sizes. Their dictionaries would take too much memory together.

@@ -19,8 +19,8 @@ import (
 	"fletch/format/jsonio"
 	"fletch/format/parquetio"
 	"fletch/format/sink"
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/objecttest"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/objecttest"
 	"fletch/local"
 )
 

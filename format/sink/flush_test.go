@@ -11,7 +11,7 @@ import (
 	"fletch/engine"
 	"fletch/format/jsonio"
 	"fletch/format/sink"
-	"fletch/internal/sys/vfs"
+	"fletch/internal/base/sys/vfs"
 	"fletch/local"
 )
 

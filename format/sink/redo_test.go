@@ -10,8 +10,8 @@ import (
 	"fletch/engine"
 	"fletch/format/csvio"
 	"fletch/format/sink"
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/objecttest"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/objecttest"
 	"fletch/local"
 )
 

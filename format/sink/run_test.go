@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 
 	"fletch/engine"
-	"fletch/internal/sys/vfs"
+	"fletch/internal/base/sys/vfs"
 	"fletch/local"
 	"fletch/report"
 )

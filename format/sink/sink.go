@@ -13,7 +13,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"fletch/engine"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Option changes how an output is written.

@@ -6,7 +6,7 @@ import (
 
 	"fletch/format/internal/filename"
 	"fletch/format/internal/missingfield"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // Column reads a field from a column with another name, so that one struct serves several tables of the same shape:

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	"fletch/engine"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Encoding names the encoding of text, CSV or JSON files that have no byte order mark, by its IANA name: for example

@@ -14,7 +14,7 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/plan"
 	"fletch/format/source"
-	"fletch/internal/files/provider"
+	"fletch/internal/base/files/provider"
 	"fletch/local"
 )
 

@@ -11,9 +11,9 @@ import (
 	"fletch/engine"
 	"fletch/fault"
 	"fletch/format/source"
-	"fletch/internal/data/batch"
-	"fletch/internal/diag/faulttest"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/plan"
 	"fletch/local"
 )
 

@@ -16,7 +16,7 @@ import (
 	"fletch/engine"
 	"fletch/format/internal/dirs"
 	"fletch/format/internal/filename"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // OptionOf is the type of the options of a format that has options of its own. F is the struct that these change. Such a format declares

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/text/encoding"
 
-	"fletch/internal/plan/where"
+	"fletch/internal/base/plan/where"
 )
 
 // Option is an option that every format takes. It is an unnamed type, which makes it assignable to each OptionOf. A slice of options

@@ -16,8 +16,8 @@ import (
 	"fletch/format/parquetio"
 	"fletch/format/source"
 	"fletch/format/textio"
-	"fletch/internal/diag/faulttest"
-	"fletch/internal/plan"
+	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/plan"
 	"fletch/local"
 )
 

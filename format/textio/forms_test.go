@@ -16,9 +16,9 @@ import (
 
 	"fletch/fault"
 	"fletch/format/internal/input/inputtest"
-	"fletch/internal/diag/faulttest"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
+	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
 )
 
 // The output of xz and bzip2 for "oak elm\noak\n".

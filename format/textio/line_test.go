@@ -19,9 +19,9 @@ import (
 	"fletch/format/internal/input"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/lines"
-	"fletch/internal/data/batch"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
 	"fletch/local"
 	_ "fletch/test/seed" // seeds rapid
 )

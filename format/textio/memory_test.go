@@ -8,9 +8,9 @@ import (
 
 	"fletch/fault"
 	"fletch/format/internal/input/inputtest"
-	"fletch/internal/diag/faulttest"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
+	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
 )
 
 // The buffer of a long line is taken from the task's memory. A line that does not fit there fails before it is read.

@@ -6,8 +6,8 @@ import (
 	"fletch/engine"
 	"fletch/format/internal/input"
 	"fletch/format/internal/lines"
-	"fletch/internal/plan"
-	"fletch/internal/probe"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/probe"
 )
 
 // Open implements probe.Format.

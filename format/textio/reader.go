@@ -11,8 +11,8 @@ import (
 	"fletch/format/internal/flat"
 	"fletch/format/internal/input"
 	"fletch/format/internal/lines"
-	"fletch/internal/files/content"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/content"
+	"fletch/internal/base/plan"
 )
 
 var newline = []byte{'\n'}

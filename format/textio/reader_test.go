@@ -20,9 +20,9 @@ import (
 	"fletch/fault"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/lines"
-	"fletch/internal/diag/faulttest"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
+	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
 )
 
 func TestMain(m *testing.M) {

@@ -11,7 +11,7 @@ import (
 	"fletch/format/internal/lines"
 	"fletch/format/sink"
 	"fletch/format/source"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Read returns the lines of the files that the patterns name. Each pattern is a path, a directory (all files below it)

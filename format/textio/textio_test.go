@@ -14,8 +14,8 @@ import (
 	"fletch/format/internal/input"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/lines"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
 )
 
 // Both formats of lines work in jobs.

@@ -9,8 +9,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/fault"
-	"fletch/internal/data/batch"
-	"fletch/internal/diag/faulttest"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/diag/faulttest"
 )
 
 func record(t *testing.T, lines ...string) arrow.Record {

@@ -15,7 +15,7 @@ import (
 	"github.com/klauspost/compress/zlib"
 	"github.com/klauspost/compress/zstd"
 
-	"fletch/internal/files/content"
+	"fletch/internal/base/files/content"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 
 	"github.com/andybalholm/brotli"
 
-	"fletch/internal/files/storagetest"
+	"fletch/internal/base/files/storagetest"
 )
 
 func TestBodiesThatAreDecodedAlready(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/lines"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
-	"fletch/internal/probe"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/probe"
 	"fletch/test/seed"
 )
 

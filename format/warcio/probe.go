@@ -3,7 +3,7 @@ package warcio
 import (
 	"fletch/engine"
 	"fletch/format/internal/lines"
-	"fletch/internal/probe"
+	"fletch/internal/driver/probe"
 )
 
 // Open implements probe.Format.

@@ -15,10 +15,10 @@ import (
 	"fletch/format/internal/flat"
 	"fletch/format/internal/input"
 	"fletch/format/internal/lines"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/files/pathname"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/files/pathname"
+	"fletch/internal/base/plan"
 )
 
 // batchBytes limits the contents of a batch, and its other columns. A larger record has a batch of its own.

@@ -14,9 +14,9 @@ import (
 
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/lines"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
-	"fletch/internal/probe"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/probe"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

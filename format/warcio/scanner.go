@@ -10,8 +10,8 @@ import (
 
 	"fletch/fault"
 	"fletch/format/internal/lines"
-	"fletch/internal/files/content"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/content"
+	"fletch/internal/base/plan"
 )
 
 // maxHeaderBytes limits the headers of one record.

@@ -10,7 +10,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/format/internal/input"
-	"fletch/internal/files/content"
+	"fletch/internal/base/files/content"
 )
 
 // survey makes the outline of a file that has a malformed record. It reads lines, and trusts no length.

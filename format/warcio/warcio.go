@@ -15,7 +15,7 @@ import (
 	"fletch/format/internal/input"
 	"fletch/format/internal/lines"
 	"fletch/format/source"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Option configures how Read reads files. The options of package source can be assigned to it.

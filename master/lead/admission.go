@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"fletch/internal/text/units"
+	"fletch/internal/base/text/units"
 	"fletch/master/state"
 )
 

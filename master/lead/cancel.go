@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/coord/ratelimit"
+	"fletch/internal/base/coord/ratelimit"
+	"fletch/internal/cluster/api"
 	"fletch/master/schedule"
 	"fletch/master/state"
 )

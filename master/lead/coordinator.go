@@ -16,9 +16,9 @@ import (
 	"log/slog"
 	"time"
 
-	"fletch/api"
-	"fletch/internal/control/planlog"
-	"fletch/internal/coord/ratelimit"
+	"fletch/internal/base/coord/ratelimit"
+	"fletch/internal/cluster/api"
+	"fletch/internal/driver/control/planlog"
 	"fletch/master/schedule"
 	"fletch/master/state"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 	"fletch/master/schedule"
 )
 

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
+	"fletch/internal/driver/control/view"
 	"fletch/master/state"
-	"fletch/master/view"
 )
 
 // Running describes the running attempts of a job.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/text/units"
+	"fletch/internal/base/text/units"
 	"fletch/master/state"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 

@@ -3,7 +3,7 @@ package lead
 import (
 	"testing"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 

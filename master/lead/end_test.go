@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
-	"fletch/internal/control/planlog"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
+	"fletch/internal/driver/control/planlog"
 	"fletch/master/state"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/text/units"
+	"fletch/internal/base/text/units"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 	"fletch/master/schedule"
 	"fletch/master/state"
 )

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"fletch/api"
-	"fletch/internal/text/units"
+	"fletch/internal/base/text/units"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 

@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/control/planlog"
-	"fletch/internal/coord/outcome"
-	"fletch/internal/coord/ratelimit"
-	"fletch/internal/diag/outage"
-	"fletch/internal/plan"
+	"fletch/internal/base/coord/outcome"
+	"fletch/internal/base/coord/ratelimit"
+	"fletch/internal/base/diag/outage"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
+	"fletch/internal/driver/control/planlog"
 	"fletch/master/state"
 )
 

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/cluster/api"
 	"fletch/master/schedule"
 	"fletch/master/state"
 )

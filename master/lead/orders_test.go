@@ -5,7 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 	"fletch/master/state"
 )
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"fletch/api"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/plan"
-	"fletch/internal/text/units"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/text/units"
 	"fletch/master/state"
 )
 

@@ -4,11 +4,11 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/api"
-	"fletch/internal/control/planlog"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
+	"fletch/internal/driver/control/planlog"
+	"fletch/internal/driver/control/view"
 	"fletch/master/state"
-	"fletch/master/view"
 )
 
 // TestProgressOfCalls follows a stage with calls. Only calls that stay in flight without an answer are no progress.

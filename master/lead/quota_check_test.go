@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/api"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 

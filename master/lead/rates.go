@@ -3,8 +3,8 @@ package lead
 import (
 	"time"
 
-	"fletch/api"
-	"fletch/internal/coord/ratelimit"
+	"fletch/internal/base/coord/ratelimit"
+	"fletch/internal/cluster/api"
 )
 
 // Rates handles what an executor asks about rate limits. The next Advance sends the answers.

@@ -3,8 +3,8 @@ package lead
 import (
 	"testing"
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/cluster/api"
 )
 
 // TestReaderOfAnEarlierLeader fails an attempt that may not know of a move. That explains missing blocks, but not a damaged piece.

@@ -3,7 +3,7 @@ package lead
 import (
 	"slices"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // release identifies an order to release the plan of a source.

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 func TestReleasePlan(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
 )
 
 // leased returns the graph of job a, whose leases are renewed every second.

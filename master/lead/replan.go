@@ -3,10 +3,10 @@ package lead
 import (
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/control/planlog"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
+	"fletch/internal/driver/control/planlog"
 	"fletch/master/state"
 )
 

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/coord/outcome"
-	"fletch/internal/plan"
+	"fletch/internal/base/coord/outcome"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
 	"fletch/master/schedule"
 	"fletch/master/state"
 )

@@ -5,8 +5,8 @@ import (
 	"context"
 	"time"
 
-	"fletch/api"
-	"fletch/internal/diag/outage"
+	"fletch/internal/base/diag/outage"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 

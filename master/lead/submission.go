@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/control/planlog"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
+	"fletch/internal/driver/control/planlog"
 	"fletch/master/state"
 )
 

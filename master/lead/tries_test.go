@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
-	"fletch/internal/coord/outcome"
-	"fletch/internal/plan"
+	"fletch/internal/base/coord/outcome"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 

@@ -3,7 +3,7 @@ package lead
 import (
 	"time"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 	"fletch/master/state"
 )
 

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 

@@ -3,7 +3,7 @@ package lead
 import (
 	"time"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 

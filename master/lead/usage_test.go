@@ -3,9 +3,9 @@ package lead
 import (
 	"testing"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
+	"fletch/internal/driver/control/view"
 	"fletch/master/state"
-	"fletch/master/view"
 )
 
 // TestUsage adds up the totals of two workers, of which one begins to count again.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"fletch/api"
-	"fletch/internal/text/units"
+	"fletch/internal/base/text/units"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 

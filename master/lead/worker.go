@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"fletch/api"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
 	"fletch/master/schedule"
 	"fletch/master/state"
 )

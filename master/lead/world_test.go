@@ -11,10 +11,10 @@ import (
 
 	"go.uber.org/goleak"
 
-	"fletch/api"
-	"fletch/internal/control/planlog"
-	"fletch/internal/plan"
-	"fletch/master/journal"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
+	"fletch/internal/driver/control/journal"
+	"fletch/internal/driver/control/planlog"
 	"fletch/master/state"
 )
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"fletch/internal/plan"
-	"fletch/internal/plan/plantest"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/plan/plantest"
 	"fletch/master/state"
 )
 

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"fletch/internal/control/planlog"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/control/planlog"
 	"fletch/master/state"
 )
 

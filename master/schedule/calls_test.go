@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 	"fletch/master/state"
 )
 

@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 	"fletch/master/state"
 )
 

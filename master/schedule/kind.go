@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Kind is what decides which tasks a worker may run.

@@ -1,7 +1,7 @@
 package schedule
 
 import (
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 	"fletch/master/state"
 )
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"fletch/fault"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 	"fletch/master/state"
 )
 

@@ -6,7 +6,7 @@ package schedule
 import (
 	"time"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 	"fletch/master/state"
 )
 

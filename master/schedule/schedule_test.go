@@ -11,8 +11,8 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/fault"
-	"fletch/internal/control/planlog"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/control/planlog"
 	"fletch/master/state"
 )
 

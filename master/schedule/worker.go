@@ -5,7 +5,7 @@ import (
 	"container/heap"
 	"slices"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // worker is a worker that the Scheduler knows.

@@ -5,7 +5,7 @@ import (
 	"runtime"
 	"testing"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // planned returns a machine with one job of n source tasks that write an exchange of 256 partitions.

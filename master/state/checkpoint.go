@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sort"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // A checkpoint's pieces are the parts of its writers' winners. Like those of sinks, they are in storage, which outlives workers. If a sealed

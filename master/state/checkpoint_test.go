@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"fletch/fault"
-	"fletch/internal/plan"
-	"fletch/internal/plan/planner"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/plan/planner"
 )
 
 // oneCheckpoint is a job of three stages.

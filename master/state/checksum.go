@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"fletch/fault"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // A job's functions may range over maps, draw random numbers or read the clock, so a task of any stage may write other

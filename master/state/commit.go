@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Commit reports a finished attempt. The first commit of a task wins. The output of a refused attempt must be

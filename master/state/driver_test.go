@@ -3,7 +3,7 @@ package state
 import (
 	"testing"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // driver takes job "a" through a machine. It fails the test if a command is refused.

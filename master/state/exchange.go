@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // exchange is a snapshot of one exchange: which stages read it and how much was written to it.

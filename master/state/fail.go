@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/text/truncate"
+	"fletch/internal/base/text/truncate"
 )
 
 // Limits for a failure's text in bytes. The text is replicated, and a panic's stack can be long. Once maxLong attempts

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // fataler is a *testing.T or a *rapid.T.

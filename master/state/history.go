@@ -5,8 +5,8 @@ import (
 	"reflect"
 	"slices"
 
-	"fletch/internal/diag/tally"
-	"fletch/internal/plan"
+	"fletch/internal/base/diag/tally"
+	"fletch/internal/base/plan"
 )
 
 // history holds the latest jobs that have ended, within bounds, for display.

@@ -1,6 +1,6 @@
 package state
 
-import "fletch/internal/diag/outage"
+import "fletch/internal/base/diag/outage"
 
 // Incident is the typed form of an event that costs a job time. It passes through the journal to the advice. The state
 // does not depend on it.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/diag/tally"
-	"fletch/internal/plan"
+	"fletch/internal/base/diag/tally"
+	"fletch/internal/base/plan"
 )
 
 // Status says how far a job is. A job passes through the statuses in this order, and ends with one of the last three.

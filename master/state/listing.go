@@ -3,7 +3,7 @@ package state
 import (
 	"fmt"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Listed performs ActionList: it gives an unlisted job its splits and its plan.

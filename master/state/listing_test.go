@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"fletch/fault"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // TestReplanFences checks that nothing which was made from a lost plan is accepted afterwards.

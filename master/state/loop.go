@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"fletch/internal/diag/tally"
-	"fletch/internal/plan"
+	"fletch/internal/base/diag/tally"
+	"fletch/internal/base/plan"
 )
 
 // The stages of a loop hold the tasks of one round. When the round is complete, its winners' blocks become the loop's state, and the stages

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // A committed task runs again if its blocks are lost and still needed. Blocks are lost when readers report that they

@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/fault"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // shapes are the jobs of the random tests.

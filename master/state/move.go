@@ -4,7 +4,7 @@ import (
 	"iter"
 	"slices"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Move records that a worker holds copies of the outputs of one that leaves. The bytes are the same, so no reader has to restart. Attempts

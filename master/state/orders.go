@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Order returns a task with what an attempt that starts now has to know about the job's checkpoints, loops and quarantine. Its stage must be runnable.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // TestEmptyPartWithReceiptIsCommitted checks that only empty parts that have staged nothing are left out.

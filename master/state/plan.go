@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Plan performs ActionPlan: it gives stages their tasks, and skips others.

@@ -3,7 +3,7 @@ package state
 import (
 	"time"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Planner is package planlog, which imports this one. So the external test package has to provide it.

@@ -1,7 +1,7 @@
 package state_test
 
 import (
-	"fletch/internal/control/planlog"
+	"fletch/internal/driver/control/planlog"
 	"fletch/master/state"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"fletch/fault"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Quarantined holds the records that a task has quarantined: the task left them out of its input, and no task had

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"fletch/fault"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // checkShare fails the job if a stage is complete, and more than Settings.MaxFailedShare of its root is quarantined. Before that, the number

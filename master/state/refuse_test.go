@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"fletch/fault"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // chain returns a job of two splits, four partitions and a sink on each side, with its first stage planned.

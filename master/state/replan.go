@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"fletch/fault"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Two failures show that what a job was planned for is gone: a connector has lost its plan, or a stored piece is damaged. The leader holds such a

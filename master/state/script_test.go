@@ -12,8 +12,8 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/fault"
-	"fletch/internal/plan"
-	"fletch/internal/plan/planner"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/plan/planner"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -5,8 +5,8 @@ import (
 	"iter"
 	"slices"
 
-	"fletch/internal/diag/tally"
-	"fletch/internal/plan"
+	"fletch/internal/base/diag/tally"
+	"fletch/internal/base/plan"
 )
 
 // Snapshot is all that a Machine holds at one moment. It does not change when the machine does.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/diag/tally"
-	"fletch/internal/plan"
+	"fletch/internal/base/diag/tally"
+	"fletch/internal/base/plan"
 )
 
 // Stage is a snapshot of one stage of a job.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Code names what runs a job's functions. It is empty if they are in this process.

@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // TestTree compares the tree with a plain slice, and checks that a change leaves older trees as they are.

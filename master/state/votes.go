@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"fletch/fault"
-	"fletch/internal/diag/tally"
-	"fletch/internal/diag/vote"
+	"fletch/internal/base/diag/tally"
+	"fletch/internal/base/diag/vote"
 )
 
 // countVotes fails the job if a stage is complete, and all its tasks have found the same fault in their parts of the

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Worker is the replicated part of what is known about a worker. Its heartbeats and running attempts are not

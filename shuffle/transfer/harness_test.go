@@ -18,7 +18,7 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/engine/coro"
-	"fletch/internal/data/budget"
+	"fletch/internal/base/data/budget"
 	"fletch/shuffle"
 )
 

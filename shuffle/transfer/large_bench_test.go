@@ -15,7 +15,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/engine/coro"
-	"fletch/internal/data/budget"
+	"fletch/internal/base/data/budget"
 	"fletch/shuffle"
 )
 

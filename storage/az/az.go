@@ -21,9 +21,9 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
 
-	"fletch/internal/auth/catalogcreds"
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/transport"
+	"fletch/internal/base/auth/catalogcreds"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/transport"
 )
 
 func init() { object.Register("az", open, "account", "endpoint", catalogcreds.Option) }

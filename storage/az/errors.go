@@ -14,10 +14,10 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/bloberror"
 
 	"fletch/fault"
-	"fletch/internal/auth/catalogcreds"
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/retry"
-	"fletch/internal/files/object/transport"
+	"fletch/internal/base/auth/catalogcreds"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/retry"
+	"fletch/internal/base/files/object/transport"
 )
 
 // right is the permission that a request needs.

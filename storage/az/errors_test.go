@@ -15,7 +15,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
 
 	"fletch/fault"
-	"fletch/internal/files/object"
+	"fletch/internal/base/files/object"
 )
 
 // answers is a store whose answers a test makes up. Nothing leaves the process.

@@ -14,7 +14,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/blockblob"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
 
-	"fletch/internal/files/object"
+	"fletch/internal/base/files/object"
 )
 
 // Limits implements object.Client.

@@ -16,7 +16,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/blockblob"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
 
-	"fletch/internal/files/object"
+	"fletch/internal/base/files/object"
 )
 
 // A chunk is a staged block, and Complete commits a list of blocks. Azure keeps staged blocks by the name of their blob and knows no uploads. So

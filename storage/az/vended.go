@@ -8,7 +8,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 
-	"fletch/internal/auth/catalogcreds"
+	"fletch/internal/base/auth/catalogcreds"
 )
 
 // vendedSAS adds the SAS token that client.do has chosen to a request.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/diag/faulttest"
-	"fletch/internal/files/object"
+	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/files/object"
 )
 
 // after returns an answer that takes some time.

@@ -10,9 +10,9 @@ import (
 	"net/url"
 	"strings"
 
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/retry"
-	"fletch/internal/files/object/transport"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/retry"
+	"fletch/internal/base/files/object/transport"
 )
 
 // Get implements object.Client.

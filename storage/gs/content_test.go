@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/files/object"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/plan"
 )
 
 // TestDamagedContent reads an object whose bytes are damaged on their way, as its checksum tells.

@@ -16,8 +16,8 @@ import (
 	"golang.org/x/oauth2/google"
 
 	"fletch/fault"
-	"fletch/internal/files/object/retry"
-	"fletch/internal/files/object/transport"
+	"fletch/internal/base/files/object/retry"
+	"fletch/internal/base/files/object/transport"
 )
 
 const (

@@ -13,8 +13,8 @@ import (
 	"strings"
 
 	"fletch/fault"
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/transport"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/transport"
 )
 
 // maxErrorBytes is how much of the text of an error is read.

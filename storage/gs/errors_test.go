@@ -14,7 +14,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"fletch/fault"
-	"fletch/internal/files/object"
+	"fletch/internal/base/files/object"
 )
 
 // reply makes the answer to a request.

@@ -22,9 +22,9 @@ import (
 	"strings"
 
 	"fletch/fault"
-	"fletch/internal/auth/catalogcreds"
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/transport"
+	"fletch/internal/base/auth/catalogcreds"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/transport"
 )
 
 func init() { object.Register("gs", open, "anonymous", "billing_project", catalogcreds.Option) }

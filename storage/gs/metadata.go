@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/oauth2"
 
-	"fletch/internal/files/object/transport"
+	"fletch/internal/base/files/object/transport"
 )
 
 // metadataSource gets tokens for the service account of a machine in Google's cloud. Only such a machine answers.

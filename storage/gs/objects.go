@@ -12,7 +12,7 @@ import (
 	"net/textproto"
 	"net/url"
 
-	"fletch/internal/files/object"
+	"fletch/internal/base/files/object"
 )
 
 // resource is what the JSON API tells of an object.

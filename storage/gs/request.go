@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/auth/catalogcreds"
-	"fletch/internal/files/object/retry"
-	"fletch/internal/files/object/transport"
+	"fletch/internal/base/auth/catalogcreds"
+	"fletch/internal/base/files/object/retry"
+	"fletch/internal/base/files/object/transport"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/retry"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/retry"
 )
 
 func (c *client) xmlPath(key string) string { return "/" + escape(c.bucket) + "/" + escape(key) }

@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"fletch/fault"
-	"fletch/internal/auth/catalogcreds"
-	"fletch/internal/diag/faulttest"
-	"fletch/internal/files/object"
+	"fletch/internal/base/auth/catalogcreds"
+	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/files/object"
 )
 
 // TestVendedCredentials has an empty store that accepts only the second token of a catalog, and only for one object.

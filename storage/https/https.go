@@ -11,10 +11,10 @@ import (
 	"strings"
 
 	"fletch/fault"
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/retry"
-	"fletch/internal/files/provider"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/retry"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/plan"
 )
 
 func init() {

@@ -19,9 +19,9 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/fault"
-	"fletch/internal/files/jobinput"
-	"fletch/internal/files/provider"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/jobinput"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/plan"
 	"fletch/test/seed"
 )
 

@@ -12,9 +12,9 @@ import (
 	"strings"
 
 	"fletch/fault"
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/retry"
-	"fletch/internal/files/object/transport"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/retry"
+	"fletch/internal/base/files/object/transport"
 )
 
 // web sends the requests of this package.

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"fletch/internal/files/provider"
+	"fletch/internal/base/files/provider"
 )
 
 // version identifies the content of a file. If the server can't send parts of a file, or does not say which content it sends, the file is read as

@@ -9,10 +9,10 @@ import (
 	"os"
 	"sync"
 
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/retry"
-	"fletch/internal/files/provider"
-	"fletch/internal/files/tempdir"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/retry"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/files/tempdir"
 )
 
 // whole reads a file that the server sends only from its beginning to its end. What has arrived is in a temporary file, as formats such as Parquet

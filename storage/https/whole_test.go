@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"fletch/internal/files/object/retry"
+	"fletch/internal/base/files/object/retry"
 )
 
 // slow is a server without a network. It needs a long time for each answer, and cuts the first one.

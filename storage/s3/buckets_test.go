@@ -15,14 +15,14 @@ import (
 	"testing"
 
 	"fletch/fault"
-	"fletch/internal/diag/faulttest"
-	"fletch/internal/files/jobinput"
-	"fletch/internal/files/listing"
-	"fletch/internal/files/object"
-	"fletch/internal/files/provider"
-	"fletch/internal/files/publish"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
+	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/files/jobinput"
+	"fletch/internal/base/files/listing"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/files/publish"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
 )
 
 // roundTrip publishes a small part and one that needs an upload, and finds them again.

@@ -9,9 +9,9 @@ import (
 	"github.com/aws/smithy-go"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
-	"fletch/internal/auth/catalogcreds"
-	"fletch/internal/files/object/retry"
-	"fletch/internal/files/object/transport"
+	"fletch/internal/base/auth/catalogcreds"
+	"fletch/internal/base/files/object/retry"
+	"fletch/internal/base/files/object/transport"
 )
 
 // directoryConflict is versitygw's answer to a write if the key is a directory of its file system. It gives the same

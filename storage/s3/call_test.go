@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/retry"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/retry"
 )
 
 // TestOutage writes an object while the store fails in different ways for a minute.

@@ -18,7 +18,7 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"fletch/fault"
-	"fletch/internal/files/object"
+	"fletch/internal/base/files/object"
 )
 
 // client is an object.Client for a bucket. Its versions are ETags without their quotes, as stores don't agree where these belong.

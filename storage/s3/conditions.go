@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	"fletch/fault"
-	"fletch/internal/files/object"
+	"fletch/internal/base/files/object"
 )
 
 // matchForm is how a store wants the ETag in If-Match, for one kind of request. HTTP demands quotes, but some versions

@@ -8,12 +8,12 @@ import (
 	"testing"
 
 	"fletch/fault"
-	"fletch/internal/commit/dirstore"
-	"fletch/internal/diag/faulttest"
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/objecttest"
-	"fletch/internal/files/publish"
-	"fletch/internal/plan"
+	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/objecttest"
+	"fletch/internal/base/files/publish"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/commit/dirstore"
 )
 
 // refusing returns a rule that gives one answer to the requests that match.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	inherit "fletch/internal/auth/storecreds"
+	inherit "fletch/internal/base/auth/storecreds"
 )
 
 // TestOwnCredentials lets the SDK find the credentials of a job on a worker that has keys, a session token and profiles.

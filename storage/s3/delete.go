@@ -12,7 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/aws/smithy-go"
 
-	"fletch/internal/files/object"
+	"fletch/internal/base/files/object"
 )
 
 const (

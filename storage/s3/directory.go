@@ -10,7 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
-	"fletch/internal/files/object"
+	"fletch/internal/base/files/object"
 )
 
 // isDirectoryBucket reports whether a name is that of a directory bucket (S3 Express One Zone), or of an access point to one. S3 reserves these

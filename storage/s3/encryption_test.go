@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"fletch/fault"
-	"fletch/internal/diag/faulttest"
+	"fletch/internal/base/diag/faulttest"
 )
 
 func TestEncryption(t *testing.T) {

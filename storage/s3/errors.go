@@ -13,7 +13,7 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"fletch/fault"
-	"fletch/internal/files/object"
+	"fletch/internal/base/files/object"
 )
 
 // The error codes for expired and for invalid credentials.

@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 
 	"fletch/fault"
-	"fletch/internal/diag/faulttest"
-	"fletch/internal/files/object"
+	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/files/object"
 )
 
 func list(t *testing.T, c *client) error {

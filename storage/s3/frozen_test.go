@@ -10,11 +10,11 @@ import (
 	"testing"
 	"time"
 
-	"fletch/internal/diag/failpoint"
-	"fletch/internal/files/leases"
-	"fletch/internal/files/listing"
-	"fletch/internal/files/publish"
-	"fletch/internal/plan"
+	"fletch/internal/base/diag/failpoint"
+	"fletch/internal/base/files/leases"
+	"fletch/internal/base/files/listing"
+	"fletch/internal/base/files/publish"
+	"fletch/internal/base/plan"
 )
 
 const (

@@ -16,8 +16,8 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/objecttest"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/objecttest"
 	"fletch/test/loopback"
 )
 

@@ -35,9 +35,9 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"fletch/fault"
-	"fletch/internal/auth/catalogcreds"
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/transport"
+	"fletch/internal/base/auth/catalogcreds"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/transport"
 )
 
 func init() {

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"testing"
 
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/objecttest"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/objecttest"
 	"fletch/test/servers"
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"fletch/fault"
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/retry"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/retry"
 )
 
 // Begin implements object.Client.

@@ -11,7 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 
-	"fletch/internal/auth/catalogcreds"
+	"fletch/internal/base/auth/catalogcreds"
 )
 
 // vendedCredentials gives the SDK the credentials that call has chosen. They depend on the object, so the SDK must not cache them.

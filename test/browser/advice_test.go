@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/dashboard"
+	"fletch/internal/cluster/dashboard"
 	"fletch/test/harness"
 )
 

@@ -1,4 +1,4 @@
-module example.org/browser
+module fletch/test/browser
 
 go 1.26.0
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"fletch/dashboard"
+	"fletch/internal/cluster/dashboard"
 )
 
 // manyJobs serves the page of a cluster with 300 jobs that have failed. Before them, one was submitted that still runs.

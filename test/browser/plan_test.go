@@ -8,7 +8,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
-	"fletch/master/journal"
+	"fletch/internal/driver/control/journal"
 	"fletch/test/harness"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"fletch/client"
-	"fletch/internal/diag/failpoint"
+	"fletch/internal/base/diag/failpoint"
 	"fletch/test/harness"
 )
 

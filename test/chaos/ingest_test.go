@@ -18,7 +18,7 @@ import (
 
 	"fletch/engine"
 	"fletch/format/parquetio"
-	"fletch/internal/diag/failpoint"
+	"fletch/internal/base/diag/failpoint"
 	"fletch/local"
 	"fletch/test/gobuild"
 	"fletch/test/harness"

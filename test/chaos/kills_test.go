@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"fletch/internal/diag/failpoint"
+	"fletch/internal/base/diag/failpoint"
 	"fletch/test/harness"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/diag/failpoint"
+	"fletch/internal/base/diag/failpoint"
 	"fletch/test/harness"
 	"fletch/test/servers"
 )

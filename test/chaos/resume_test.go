@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"fletch/internal/diag/failpoint"
+	"fletch/internal/base/diag/failpoint"
 	"fletch/report"
 	"fletch/test/gobuild"
 	"fletch/test/harness"

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"syscall"
 
-	"fletch/internal/diag/failpoint"
-	"fletch/internal/sys/kerneltest"
+	"fletch/internal/base/diag/failpoint"
+	"fletch/internal/base/sys/kerneltest"
 	"fletch/test/harness"
 )
 

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"fletch/internal/diag/failpoint"
+	"fletch/internal/base/diag/failpoint"
 	"fletch/test/harness"
 	"fletch/test/servers"
 )

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"testing"
 
-	"fletch/internal/diag/failpoint"
+	"fletch/internal/base/diag/failpoint"
 	"fletch/test/harness"
 	"fletch/test/servers"
 )

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/sys/kerneltest"
+	"fletch/internal/base/sys/kerneltest"
 	"fletch/test/harness"
 	"fletch/test/internal/clitest"
 )

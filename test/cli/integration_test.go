@@ -5,7 +5,7 @@ package cli
 import (
 	"testing"
 
-	"fletch/internal/sys/kerneltest"
+	"fletch/internal/base/sys/kerneltest"
 	"fletch/test/internal/clitest"
 )
 

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"fletch/internal/sys/kerneltest"
+	"fletch/internal/base/sys/kerneltest"
 	"fletch/test/harness"
 	"fletch/test/internal/clitest"
 	"fletch/test/loopback"

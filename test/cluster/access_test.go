@@ -23,9 +23,9 @@ import (
 
 	"google.golang.org/grpc"
 
-	"fletch/api"
-	"fletch/internal/auth/trust"
-	"fletch/internal/sys/kerneltest"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/base/sys/kerneltest"
+	"fletch/internal/cluster/api"
 	"fletch/test/harness"
 )
 

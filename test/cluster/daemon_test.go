@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/sys/durable"
-	"fletch/plugins"
+	"fletch/internal/base/sys/durable"
+	"fletch/internal/cluster/plugins"
 	"fletch/test/harness"
 	"fletch/test/loopback"
 )

@@ -16,8 +16,8 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/auth/trust"
-	"fletch/internal/sys/kerneltest"
+	"fletch/internal/base/auth/trust"
+	"fletch/internal/base/sys/kerneltest"
 	"fletch/test/harness"
 )
 

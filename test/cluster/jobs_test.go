@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"fletch/plugins"
+	"fletch/internal/cluster/plugins"
 	"fletch/test/harness"
 )
 

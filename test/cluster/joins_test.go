@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"fletch/engine"
-	"fletch/internal/diag/failpoint"
+	"fletch/internal/base/diag/failpoint"
 	"fletch/local"
 	"fletch/test/harness"
 	"fletch/test/internal/joingraph"

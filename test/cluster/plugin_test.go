@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/plugins"
+	"fletch/internal/cluster/plugins"
 	"fletch/test/harness"
 )
 

@@ -20,7 +20,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/types/known/emptypb"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 	"fletch/test/harness"
 )
 

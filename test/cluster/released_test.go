@@ -15,7 +15,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/sys/disktest"
+	"fletch/internal/base/sys/disktest"
 	"fletch/test/harness"
 )
 

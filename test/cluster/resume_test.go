@@ -14,7 +14,7 @@ import (
 	"fletch/client"
 	"fletch/engine"
 	"fletch/format/csvio"
-	"fletch/internal/diag/failpoint"
+	"fletch/internal/base/diag/failpoint"
 	"fletch/local"
 	"fletch/report"
 	"fletch/test/harness"

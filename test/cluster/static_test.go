@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"fletch/client"
-	"fletch/plugins"
+	"fletch/internal/cluster/plugins"
 	"fletch/test/harness"
 )
 

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"fletch/internal/sys/kerneltest"
+	"fletch/internal/base/sys/kerneltest"
 	"fletch/test/harness"
 )
 

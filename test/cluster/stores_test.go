@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/diag/failpoint"
+	"fletch/internal/base/diag/failpoint"
 	"fletch/report"
 	"fletch/test/harness"
 	"fletch/test/loopback"

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 	"fletch/test/loopback"
 )
 

@@ -1,9 +1,9 @@
 package fakeworker
 
 import (
-	"fletch/api"
-	"fletch/internal/files/publish"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/publish"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
 )
 
 // WritePart writes a part of a sink with one row, as an executor does.

@@ -3,8 +3,8 @@ package fakeworker
 import (
 	"context"
 
-	"fletch/api"
-	"fletch/internal/commit/steps"
+	"fletch/internal/cluster/api"
+	"fletch/internal/driver/commit/steps"
 	"fletch/worker/executor"
 )
 

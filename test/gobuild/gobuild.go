@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/internal/sys/flock"
+	"fletch/internal/base/sys/flock"
 )
 
 // Cache returns the directory in which tests keep what they have built or installed.

@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"fletch/client"
-	"fletch/internal/diag/failpoint"
+	"fletch/internal/base/diag/failpoint"
 	"fletch/test/loopback"
 )
 

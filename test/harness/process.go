@@ -16,7 +16,7 @@ import (
 	"syscall"
 	"testing"
 
-	"fletch/internal/auth/trust"
+	"fletch/internal/base/auth/trust"
 )
 
 // running is a process.

@@ -31,7 +31,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"fletch/internal/auth/trust"
+	"fletch/internal/base/auth/trust"
 	"fletch/test/gobuild"
 )
 

@@ -14,7 +14,7 @@ func (p *Program) WithRules(t *testing.T, values map[string]string) *Program {
 	t.Helper()
 	root, err := ModuleDir()
 	Must(t, err)
-	file := filepath.Join(root, "internal/plan/planner/default_rules.go")
+	file := filepath.Join(root, "internal/base/plan/planner/default_rules.go")
 	source, err := os.ReadFile(file)
 	Must(t, err)
 	for name, value := range values {

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"fletch/internal/coord/backoff"
+	"fletch/internal/base/coord/backoff"
 )
 
 // Timeout is how long anything may take. Only something that hangs takes that long.

@@ -17,10 +17,10 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"fletch/api"
 	"fletch/client"
 	"fletch/fault"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
 )
 
 // history is what clients did in one round, with the results.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 	"fletch/test/fakeworker"
 	"fletch/test/seed"
 )

@@ -17,9 +17,8 @@ import (
 
 	"google.golang.org/grpc"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 	"fletch/master"
-	"fletch/master/replica"
 	"fletch/test/loopback"
 )
 
@@ -61,9 +60,9 @@ type process struct {
 func startMasters(t *testing.T, n int) (masters []*process) {
 	t.Helper()
 	dir := t.TempDir()
-	var peers []replica.Server
+	var peers []master.Peer
 	for i := range n {
-		peers = append(peers, replica.Server{ID: fmt.Sprint("m", i+1), Address: loopback.Address(), Voter: true})
+		peers = append(peers, master.Peer{ID: fmt.Sprint("m", i+1), Address: loopback.Address(), Voter: true})
 	}
 	for _, p := range peers {
 		connection, err := grpc.NewClient("passthrough:///"+p.Address, api.DialOptions(nil)...)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // The calls that clients make.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the tests of worker/confine on a machine of its own, which QEMU emulates: with Debian's kernel, whose control groups nobody else uses.
+# Runs the tests of internal/base/sys/confine on a machine of its own, which QEMU emulates: with Debian's kernel, whose control groups nobody else uses.
 # Needs Debian with qemu-system-x86, busybox-static and cpio.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -7,7 +7,7 @@ dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
 mkdir -p "$dir"/root/{bin,proc,sys,dev,tmp}
 
-CGO_ENABLED=0 go test -tags=kernel -c -o "$dir/root/confine.test" ./worker/confine
+CGO_ENABLED=0 go test -tags=kernel -c -o "$dir/root/confine.test" ./internal/base/sys/confine
 install /bin/busybox "$dir/root/bin/busybox"
 for name in sh mount unshare sleep true cat chmod; do ln -s busybox "$dir/root/bin/$name"; done
 cat >"$dir/root/init" <<'END'

@@ -85,20 +85,20 @@ func TestRulesNameExistingPaths(t *testing.T) {
 
 func TestCheck(t *testing.T) {
 	for _, c := range []struct{ file, imported, want string }{
-		{"format/newio/read.go", "fletch/internal/text/new", ""},
+		{"format/newio/read.go", "fletch/internal/base/text/new", ""},
 		{"format/iceberg/internal/new/new.go", "github.com/twmb/avro", ""},
 		{"shuffle/transfer/new.go", "net/http", ""},
 		{"shuffle/new.go", "net/http", "every job links it"},
-		{"engine/exec/new.go", "fletch/internal/auth/trust", "it links TLS"},
+		{"engine/exec/new.go", "fletch/internal/base/auth/trust", "it links TLS"},
 		{"engine/new.go", "fletch/internal/new", "internal/new is in no layer"},
 		{"engine/new.go", "fletch/shuffle", "layer engine is not built on layer shuffle"},
 		{"engine/exec/new.go", "fletch/engine/internal/operator/join", "not built on layer operators"},
-		{"internal/sys/new/new.go", "fletch/engine", "not built on layer engine"},
+		{"internal/base/sys/new/new.go", "fletch/engine", "base is below the engine"},
 		{"master/new.go", "fletch/storage", "not built on layer storage"},
-		{"local/new.go", "fletch/api", "not built on layer api"},
+		{"local/new.go", "fletch/internal/cluster/api", "a local job needs no cluster"},
 		{"connector/postgres/new.go", "fletch/engine/exec", "not built on layer exec"},
-		{"master/lead/new.go", "fletch/master/replica", "decisions are pure"},
-		{"master/state/new.go", "fletch/internal/plan/planner", "the leader plans"},
+		{"master/lead/new.go", "fletch/master/internal/replica", "decisions are pure"},
+		{"master/state/new.go", "fletch/internal/base/plan/planner", "the leader plans"},
 		{"format/csvio/new.go", "fletch/format/delta", optional},
 	} {
 		err := check(c.file, c.imported)

@@ -11,9 +11,9 @@ import (
 
 // mayUseLinux has the code that may rely on Linux: package platform, measurements that are zero elsewhere, what only
 // masters and workers run, and what only tests run.
-const mayUseLinux = `internal/sys/platform internal/sys/machine
-	master worker -worker/attempt -worker/internal -worker/executor cmd/fletch/cluster
-	test bench internal/sys/disktest internal/sys/kerneltest internal/sys/flock/flocktest`
+const mayUseLinux = `internal/base/sys/platform internal/base/sys/machine internal/base/sys/confine
+	master worker -worker/attempt -worker/internal -worker/executor cmd/fletch/internal/cluster
+	test bench internal/base/sys/disktest internal/base/sys/kerneltest internal/base/sys/flock/flocktest`
 
 // reliesOnLinux matches what would compile for macOS but not work there, and code that only one system compiles. The
 // cross-compilation of make test-posix finds the rest.
@@ -30,11 +30,11 @@ func TestPortableCode(t *testing.T) {
 		case !strings.HasSuffix(name, ".go"), strings.HasSuffix(name, "_test.go"), matches(mayUseLinux, name):
 			return nil
 		case strings.HasSuffix(name, "_linux.go"), strings.HasSuffix(name, "_darwin.go"):
-			t.Errorf("%s is for one system: move what differs to internal/sys/platform", name)
+			t.Errorf("%s is for one system: move what differs to internal/base/sys/platform", name)
 		}
 		text, err := os.ReadFile(filepath.Join(root, name))
 		if found := reliesOnLinux.Find(text); found != nil {
-			t.Errorf("%s relies on one system: move this to internal/sys/platform:\n%s", name, found)
+			t.Errorf("%s relies on one system: move this to internal/base/sys/platform:\n%s", name, found)
 		}
 		return err
 	})

@@ -32,7 +32,7 @@ func check(file, imported string) error {
 	if err != nil {
 		return err
 	}
-	if to != from && !matches("base "+from.imports, to.name, "/"+dir) {
+	if to != from && !matches("common "+from.imports, to.name, "/"+dir) {
 		return fmt.Errorf("%s must not import %s: layer %s is not built on layer %s", file, imported, from.name, to.name)
 	}
 	return nil

@@ -9,5 +9,5 @@ commit=${1:?usage: $0 COMMIT}
 cd "$(dirname "$0")/../.."
 git archive --format=tar "$commit" -- \
 	README.md docs/tutorial.md docs/cookbook.md docs/guide docs/reference \
-	'examples/*.go' 'examples/*.md' '*/example*_test.go' 'cmd/fletch/scaffold/job/*.go.tmpl' |
+	'examples/*.go' 'examples/*.md' '*/example*_test.go' 'cmd/fletch/internal/scaffold/job/*.go.tmpl' |
 	gzip -9 --no-name >test/released/testdata/manual.tar.gz

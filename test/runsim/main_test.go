@@ -11,7 +11,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"fletch/internal/files/ledger"
+	"fletch/internal/base/files/ledger"
 	"fletch/test/runsim/internal/script"
 )
 

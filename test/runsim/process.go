@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"fletch/engine"
-	"fletch/internal/sys/vfs"
-	"fletch/internal/sys/vfs/memfs"
+	"fletch/internal/base/sys/vfs"
+	"fletch/internal/base/sys/vfs/memfs"
 	"fletch/local"
 	"fletch/report"
 	"fletch/test/runsim/internal/backend"

@@ -18,23 +18,23 @@ const (
 
 // planted has faults in the decisions and the commits, which the simulator must find.
 var planted = []file{
-	{"internal/commit/decide/run.go", []safeguard{
+	{"internal/driver/commit/decide/run.go", []safeguard{
 		{"a run is repeated with other arguments", `case «len(computed) == 0» ||`, "true", simulator},
 	}},
-	{"internal/commit/decide/others.go", []safeguard{
+	{"internal/driver/commit/decide/others.go", []safeguard{
 		{"a commit is not completed first", `if «inTheWay» &&`, "false", simulator},
 	}},
-	{"internal/commit/decide/outputs.go", []safeguard{
+	{"internal/driver/commit/decide/outputs.go", []safeguard{
 		{"a run's name is not recognised", `case «d.label != ""» && slices`, "false", simulator},
 		{"a lost output is not computed again", `case «o.State == runs.Lost»,`, "false", simulator},
 		{"the record is trusted for a removed output", `(«!canBeAsked» ||`, "true", simulator},
 		{"a truncated table causes no warning", `case «v.Truncated»:`, "false", simulator},
 	}},
-	{"internal/commit/decide/files.go", []safeguard{
+	{"internal/driver/commit/decide/files.go", []safeguard{
 		{"a retry keeps an outdated list", `case «changed || pinned.Rebased(n, l.Originals)»:`, "false", simulator},
 		{"a retry does not name late files", `«d.Pinned != nil» && len(late)`, "false", simulator},
 	}},
-	{"internal/files/newfiles/judge.go", []safeguard{
+	{"internal/base/files/newfiles/judge.go", []safeguard{
 		{"a changed file is read again", `case «e.Known»:`, "false", simulator},
 		{"a file that only some outputs have is skipped", `&& «lacking != nil»:`, "false", simulator},
 		{"a compressed file is read again", `case «duplicated || twin.Gone || relocated»:`, "false", simulator},
@@ -42,62 +42,62 @@ var planted = []file{
 		{"unread parts of a compaction are skipped", `&& «!lineage.Unread» && !e.Known`, "true", simulator},
 		{"a rebuilt input is read again", `case «lineage.Rebuilt» &&`, "false", simulator},
 	}},
-	{"internal/commit/decide/repair.go", []safeguard{
+	{"internal/driver/commit/decide/repair.go", []safeguard{
 		{"a redo has the present time", `if «d.Target.Submitted != g.Submitted» {`, "false", repairs},
 		{"a redo commits the rows of old code", `«o.Code != d.spec.Code»,`, "false", repairs},
 	}},
-	{"internal/commit/repair/consumed.go", []safeguard{
+	{"internal/driver/commit/repair/consumed.go", []safeguard{
 		{"a repair goes on without an input", `«c.gone = append(c.gone, r)»`, skipped, repairs},
 	}},
-	{"internal/commit/repair/rebuild.go", []safeguard{
+	{"internal/driver/commit/repair/rebuild.go", []safeguard{
 		{"a rebuild removes the rows of another job", `; «other != ""» {`, "false", repairs},
 	}},
-	{"internal/commit/steps/list_revisions.go", []safeguard{
+	{"internal/driver/commit/steps/list_revisions.go", []safeguard{
 		{"a reader of a table misses a redo", `«len(t.Revisions) == 0» ||`, "true", repairs},
 	}},
-	{"internal/commit/steps/abandon.go", []safeguard{
+	{"internal/driver/commit/steps/abandon.go", []safeguard{
 		{"an abandoned run stays staged", `«a.discard(ctx, n, o.ID)»`, "nil", repairs},
 	}},
-	{"internal/commit/decide/gaps.go", []safeguard{
+	{"internal/driver/commit/decide/gaps.go", []safeguard{
 		{"a gap is not named", `if «d.fills(n, gap)»`, "true", repairs},
 	}},
 	{"format/internal/tablesink/removal.go", []safeguard{
 		{"a redo leaves the old rows in a table", `if !r.All && «len(r.Files) == 0» {`, "true", repairs},
 	}},
-	{"internal/files/ledger/position.go", []safeguard{
+	{"internal/base/files/ledger/position.go", []safeguard{
 		{"two jobs share a position", `p.IsNew && «len(readers) > 0» {`, "false", simulator},
 	}},
-	{"internal/files/ledger/restore.go", []safeguard{
+	{"internal/base/files/ledger/restore.go", []safeguard{
 		{"a restore is ignored", `if «len(audit.Undone)+len(audit.Revived) == 0» {`, "true", simulator},
 	}},
-	{"internal/files/ledger/commit.go", []safeguard{
+	{"internal/base/files/ledger/commit.go", []safeguard{
 		{"a stalled run acts on an outdated decision", `if «rival != nil» {`, "false", simulator},
 		{"a late retry replaces newer partitions", `if «p == nil» ||`, "true", simulator},
 	}},
-	{"internal/commit/runs/try.go", []safeguard{
+	{"internal/driver/commit/runs/try.go", []safeguard{
 		{"a dead holder is waited for", `|| «slices.Contains(dead, h.Job)» {`, "false", simulator},
 	}},
-	{"internal/commit/runs/hold.go", []safeguard{
+	{"internal/driver/commit/runs/hold.go", []safeguard{
 		{"an unfinished commit is forgotten", `r.Holder != nil || «r.Has(Decided, Committing, Refused, Lost)»`,
 			"false", simulator},
 	}},
-	{"internal/commit/runs/files.go", []safeguard{
+	{"internal/driver/commit/runs/files.go", []safeguard{
 		{"half a commit goes on with later files", `return «!known» ||`, "true", simulator},
 	}},
-	{"internal/commit/steps/commit.go", []safeguard{
+	{"internal/driver/commit/steps/commit.go", []safeguard{
 		{"a failed commit is marked as published", `case «got.published == outcome.Complete»:`,
 			"true", simulator},
 	}},
-	{"internal/commit/steps/run.go", []safeguard{
+	{"internal/driver/commit/steps/run.go", []safeguard{
 		{"half a commit is withdrawn", `if refused && «abandoned» {`, "true", simulator},
 	}},
-	{"internal/commit/steps/commit_connector.go", []safeguard{
+	{"internal/driver/commit/steps/commit_connector.go", []safeguard{
 		{"a connector's commit is not recognised", `case err != nil || «l.Manifest.Has(s.to.Update)»:`, "false", simulator},
 	}},
-	{"internal/commit/dirstore/put_new.go", []safeguard{
+	{"internal/driver/commit/dirstore/put_new.go", []safeguard{
 		{"a table's commit is not synced again", `return «durable.SyncDir(f.String())»`, "nil", simulator},
 	}},
-	{"internal/commit/dirstore/create.go", []safeguard{
+	{"internal/driver/commit/dirstore/create.go", []safeguard{
 		{"a table's data is not synced", `errors.Join(«f.Sync()»,`, "nil", simulator},
 	}},
 	{"format/internal/tablesink/cleanup.go", []safeguard{
@@ -106,31 +106,31 @@ var planted = []file{
 	{"format/internal/tablesink/state.go", []safeguard{
 		{"a table's state is overwritten", `|| «!bytes.Equal(was.content, ch.old)» {`, "false", simulator},
 	}},
-	{"internal/files/consumed/change.go", []safeguard{
+	{"internal/base/files/consumed/change.go", []safeguard{
 		{"two jobs consume one file", `case «BaseOf(m) != c.Base» || `, "false", simulator},
 	}},
-	{"internal/files/manifest/state.go", []safeguard{
+	{"internal/base/files/manifest/state.go", []safeguard{
 		{"a run commits twice", `if «s.HasRun(u)» {`, "false", simulator},
 		{"two jobs advance one position", `if «s.Positions[a.Source] != a.From» {`, "false", overtaken},
 	}},
-	{"internal/files/consumed/copy.go", []safeguard{
+	{"internal/base/files/consumed/copy.go", []safeguard{
 		{"a compaction undoes an append", `case «head.Replaces != hashOf(m)»:`, "false", overtaken},
 	}},
-	{"internal/files/partfile/writer.go", []safeguard{
+	{"internal/base/files/partfile/writer.go", []safeguard{
 		{"a part is not synced", `err = «w.File.Sync()»`, "nil", simulator},
 	}},
-	{"internal/files/provider/folder.go", []safeguard{
+	{"internal/base/files/provider/folder.go", []safeguard{
 		{"the record is not synced", `err = «file.File.Sync()»`, "nil", simulator},
 	}},
-	{"internal/files/publish/dir.go", []safeguard{
+	{"internal/base/files/publish/dir.go", []safeguard{
 		{"the manifest is not synced", `err = «f.Sync()»`, "nil", simulator},
 		{"the names of parts are not synced", `return «durable.SyncDir(ready)»`, "nil", simulator},
 		{"the output's name is not synced", `«localfs.SyncUp(filepath.Dir(o.path), o.synced)»`, "nil", simulator},
 	}},
-	{"internal/files/publish/lock.go", []safeguard{
+	{"internal/base/files/publish/lock.go", []safeguard{
 		{"a frozen publisher is not fenced", `if «len(rivals) == 0» && `, "true", simulator},
 	}},
-	{"internal/files/object/publish.go", []safeguard{
+	{"internal/base/files/object/publish.go", []safeguard{
 		{"a first manifest replaces another", `Condition{Absent: «version == ""», Version`, "false", simulator},
 	}},
 }

@@ -25,7 +25,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/files/tempdir"
+	"fletch/internal/base/files/tempdir"
 )
 
 // The test program starts itself twice:

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/sys/flock"
+	"fletch/internal/base/sys/flock"
 	"fletch/test/gobuild"
 )
 

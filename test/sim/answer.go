@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"fletch/internal/control/planlog"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/control/planlog"
 )
 
 // answer is the right result of a job.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/cluster/api"
 )
 
 // assigned is a job that an agent has been told about.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 

@@ -1,8 +1,8 @@
 package sim
 
 import (
-	"fletch/internal/control/planlog"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/control/planlog"
 )
 
 // newPlanner returns the planner of a master's process. Half of them have rules of their own, as another build would. So a job is often planned

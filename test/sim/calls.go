@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"fletch/internal/coord/ratelimit"
-	"fletch/internal/plan"
+	"fletch/internal/base/coord/ratelimit"
+	"fletch/internal/base/plan"
 )
 
 // callOperator is an operator that calls a service for each record.

@@ -4,8 +4,8 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"fletch/internal/plan"
-	plannedchecks "fletch/internal/plan/checks"
+	"fletch/internal/base/plan"
+	plannedchecks "fletch/internal/base/plan/checks"
 	"fletch/master/state"
 )
 

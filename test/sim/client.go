@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 	"fletch/master/lead"
 )
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"fletch/api"
-	"fletch/internal/coord/ratelimit"
+	"fletch/internal/base/coord/ratelimit"
+	"fletch/internal/cluster/api"
 )
 
 // executor is a job's process on a worker, as far as rate limits go: the real ratelimit.Gate, and the agent that relays for it.

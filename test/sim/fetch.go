@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/cluster/api"
 )
 
 // holder is a worker from which an attempt reads.

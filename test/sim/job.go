@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"time"
 
-	"fletch/api"
-	"fletch/internal/plan"
-	plannedchecks "fletch/internal/plan/checks"
+	"fletch/internal/base/plan"
+	plannedchecks "fletch/internal/base/plan/checks"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 

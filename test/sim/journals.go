@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 
-	"fletch/master/journal"
+	"fletch/internal/driver/control/journal"
 	"fletch/master/state"
 )
 

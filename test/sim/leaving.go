@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/cluster/api"
 )
 
 // leaving says how far an agent is in leaving its cluster.

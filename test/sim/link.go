@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // link maintains an agent's stream to the leader. It keeps looking for the leader among the masters.

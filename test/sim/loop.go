@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 	"fletch/master/state"
 )
 

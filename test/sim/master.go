@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"fletch/api"
-	"fletch/internal/control/planlog"
+	"fletch/internal/cluster/api"
+	"fletch/internal/driver/control/planlog"
 	"fletch/master/lead"
 	"fletch/master/state"
 )

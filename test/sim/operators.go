@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // run is one run of a stage's operators in a task.

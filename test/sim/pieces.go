@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
 )
 
 // piece is a stored part of a checkpoint, or of the state of a loop.

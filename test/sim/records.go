@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // A record is a number. Operators don't change it. So a sink receives the records of the sources upstream, each as often as there are ways

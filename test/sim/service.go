@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"fletch/api"
-	"fletch/internal/coord/ratelimit"
+	"fletch/internal/base/coord/ratelimit"
+	"fletch/internal/cluster/api"
 )
 
 // service is what jobs call. It checks each call against limits, pauses and earlier calls.

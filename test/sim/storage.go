@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // storage has the outputs of jobs. All workers see them under the same names. It keeps the promises of package publish for

@@ -3,7 +3,7 @@ package sim
 import (
 	"slices"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 	"fletch/master/state"
 )
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/coord/ratelimit"
+	"fletch/internal/base/coord/ratelimit"
+	"fletch/internal/cluster/api"
 )
 
 // worker is a machine on which a worker's processes run, one after another.

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"testing"
 
-	"fletch/internal/diag/failpoint"
+	"fletch/internal/base/diag/failpoint"
 	"fletch/test/harness"
 	"fletch/test/seed"
 )

@@ -16,7 +16,7 @@ import (
 	"strings"
 	"sync"
 
-	"fletch/internal/files/object"
+	"fletch/internal/base/files/object"
 )
 
 // bucket is an object.Client that keeps everything in a file of the working directory. Unlike objecttest.Memory, its

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/diag/failpoint"
+	"fletch/internal/base/diag/failpoint"
 )
 
 // command runs a job in a process of its own, so that a failpoint can kill it.

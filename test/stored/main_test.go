@@ -12,7 +12,7 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/engine"
-	"fletch/internal/files/object"
+	"fletch/internal/base/files/object"
 	"fletch/local"
 )
 

@@ -13,7 +13,7 @@ import (
 	"fletch/format/jsonio"
 	"fletch/format/sink"
 	sourceopt "fletch/format/source"
-	"fletch/internal/files/object"
+	"fletch/internal/base/files/object"
 	"fletch/local"
 	"fletch/test/stored/internal/fixture"
 )

@@ -17,7 +17,7 @@ import (
 
 	"fletch/engine"
 	"fletch/format/delta"
-	"fletch/internal/diag/failpoint"
+	"fletch/internal/base/diag/failpoint"
 	"fletch/local"
 	"fletch/test/seed"
 )

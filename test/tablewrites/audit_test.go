@@ -14,8 +14,8 @@ import (
 	"fletch/engine"
 	"fletch/engine/exec"
 	"fletch/format/sink"
-	"fletch/internal/files/object"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/plan"
 )
 
 const stateKey = "state"

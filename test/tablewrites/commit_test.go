@@ -13,7 +13,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/format/delta"
 	"fletch/format/sink"
-	"fletch/internal/files/object"
+	"fletch/internal/base/files/object"
 	"fletch/local"
 )
 

@@ -12,7 +12,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/exec"
 	"fletch/format/sink"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 	"fletch/local"
 )
 

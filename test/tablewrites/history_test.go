@@ -19,7 +19,7 @@ import (
 	"fletch/format/iceberg"
 	"fletch/format/jsonio"
 	"fletch/format/source"
-	"fletch/internal/files/object"
+	"fletch/internal/base/files/object"
 	"fletch/local"
 )
 

@@ -23,8 +23,8 @@ import (
 	"fletch/format/delta"
 	"fletch/format/iceberg"
 	"fletch/format/sink"
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/objecttest"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/objecttest"
 	"fletch/local"
 )
 

@@ -11,8 +11,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/format/iceberg"
 	"fletch/format/sink"
-	"fletch/internal/files/listing"
-	"fletch/internal/files/object"
+	"fletch/internal/base/files/listing"
+	"fletch/internal/base/files/object"
 	"fletch/local"
 )
 

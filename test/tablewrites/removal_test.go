@@ -10,7 +10,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/format/sink"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 	"fletch/local"
 )
 

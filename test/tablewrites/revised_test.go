@@ -10,7 +10,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/format/delta"
 	"fletch/format/iceberg"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // tail lists the new rows of a table, except those of the partition x.

@@ -10,7 +10,7 @@ import (
 	"fletch/engine"
 	"fletch/format/parquetio"
 	"fletch/format/sink"
-	"fletch/internal/files/object"
+	"fletch/internal/base/files/object"
 	"fletch/local"
 )
 

@@ -19,8 +19,8 @@ import (
 	"fletch/format/iceberg"
 	"fletch/format/jsonio"
 	"fletch/format/sink"
-	"fletch/internal/files/object"
-	"fletch/internal/sys/disktest"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/sys/disktest"
 	"fletch/local"
 	"fletch/report"
 )

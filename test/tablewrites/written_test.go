@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"fletch/engine/exec"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // stagePartitions stages the replacement of the partitions a and b, and returns their files.

@@ -19,7 +19,7 @@ import (
 	"fletch/format/jsonio"
 	"fletch/format/sink"
 	"fletch/format/textio"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 	"fletch/local"
 )
 

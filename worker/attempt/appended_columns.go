@@ -8,9 +8,9 @@ import (
 	"sync"
 
 	"fletch/engine/exec"
-	"fletch/internal/files/columns"
-	"fletch/internal/files/listing"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/columns"
+	"fletch/internal/base/files/listing"
+	"fletch/internal/base/plan"
 )
 
 // columnComparer is the writer of a format with columns: see fletch/format/internal/drift.

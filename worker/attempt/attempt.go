@@ -13,10 +13,10 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/coord/ratelimit"
-	"fletch/internal/data/budget"
-	"fletch/internal/files/publish"
-	"fletch/internal/plan"
+	"fletch/internal/base/coord/ratelimit"
+	"fletch/internal/base/data/budget"
+	"fletch/internal/base/files/publish"
+	"fletch/internal/base/plan"
 	"fletch/shuffle"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"fletch/engine"
 	"fletch/format/textio"
-	"fletch/internal/coord/ratelimit"
-	"fletch/internal/plan"
+	"fletch/internal/base/coord/ratelimit"
+	"fletch/internal/base/plan"
 )
 
 // TestWaitingIsProgress has the only call of a task wait for a pause and then for its answer. The agent stops attempts without ticks.

@@ -8,8 +8,8 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/plan"
-	"fletch/internal/plan/checks"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/plan/checks"
 )
 
 // jobChecks is what the attempts of a job share about their checksums.

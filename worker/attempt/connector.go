@@ -7,8 +7,8 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/engine/exec"
-	"fletch/internal/data/batch"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/plan"
 )
 
 // connectorPart is a part of a connector's sink. All partitions of a task share one transfer, and the last of them has its receipt.

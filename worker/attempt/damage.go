@@ -12,9 +12,9 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/files/pathname"
-	"fletch/internal/files/provider"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/pathname"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/plan"
 )
 
 // When a reader finds damage, records of the file have gone downstream, so the run is discarded. A separate run, the inspection, then reads

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"fletch/engine/exec"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // A run that a Limit ends early has passed on records whose checksum it has not reached, so it verifies that file. A

@@ -10,9 +10,9 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/mergesort"
-	"fletch/internal/files/pathname"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/mergesort"
+	"fletch/internal/base/files/pathname"
+	"fletch/internal/base/plan"
 )
 
 // failedList holds any number of lines of the quarantine, and sorts them by file and offset. Most arrive in that order, and make one run.

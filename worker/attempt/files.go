@@ -13,10 +13,10 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/engine/exec"
-	"fletch/internal/files/partfile"
-	"fletch/internal/files/publish"
-	"fletch/internal/plan"
-	"fletch/internal/plan/where"
+	"fletch/internal/base/files/partfile"
+	"fletch/internal/base/files/publish"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/plan/where"
 )
 
 // files is a part that is a list of files. Each directory has a file, and gets another one when that reaches the target size or

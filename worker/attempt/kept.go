@@ -3,7 +3,7 @@ package attempt
 import (
 	"slices"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 	"fletch/shuffle"
 )
 

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/budget"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/budget"
+	"fletch/internal/base/plan"
 )
 
 type keptMemory struct{ *budget.Common }

@@ -15,10 +15,10 @@ import (
 	"fletch/engine/coro"
 	"fletch/fault"
 	"fletch/format/textio"
-	"fletch/internal/data/budget"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/budget"
+	"fletch/internal/base/plan"
 	"fletch/shuffle"
-	"fletch/shuffle/spill"
+	"fletch/worker/internal/spill"
 )
 
 // groups is a job whose reading stage has far more to keep than its share of the memory. f is called with the first

@@ -9,9 +9,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/fault"
-	"fletch/internal/files/jobinput"
-	"fletch/internal/files/provider"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/jobinput"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/plan"
 )
 
 // judgeNotes fails or warns if the run has not read all that its files hold. It must precede the commit of the run's

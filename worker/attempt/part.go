@@ -12,8 +12,8 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/engine/exec"
-	"fletch/internal/files/partfile"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/partfile"
+	"fletch/internal/base/plan"
 )
 
 // sinkPart is a part of a sink that is being written: a port that encodes batches into files, or passes them to a connector.

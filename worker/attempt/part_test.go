@@ -17,11 +17,11 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/coro"
-	"fletch/internal/coord/backoff"
-	"fletch/internal/data/budget"
-	"fletch/internal/files/partfile"
-	"fletch/internal/files/publish"
-	"fletch/internal/plan"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/base/data/budget"
+	"fletch/internal/base/files/partfile"
+	"fletch/internal/base/files/publish"
+	"fletch/internal/base/plan"
 	"fletch/shuffle"
 	"fletch/worker/attempt"
 )

@@ -7,8 +7,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/coro"
-	"fletch/internal/commit/checkpoint"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/commit/checkpoint"
 )
 
 // pieceReader reads the pieces of some partitions. While its caller works on some frames, it already reads the next ones.

@@ -14,9 +14,9 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/engine/exec"
-	"fletch/internal/commit/checkpoint"
-	"fletch/internal/plan"
-	"fletch/internal/plan/planner"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/plan/planner"
+	"fletch/internal/driver/commit/checkpoint"
 	"fletch/shuffle"
 )
 

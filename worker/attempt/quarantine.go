@@ -14,8 +14,8 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/commit/checkpoint"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/commit/checkpoint"
 )
 
 // findings is what the earlier runs of an attempt have found, and the next one leaves out.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"fletch/engine/exec"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // readSlices is by how many slices a boundary may move if reading is most of the work. Each task that shares a row group repeats a part of

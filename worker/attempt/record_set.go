@@ -6,7 +6,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 const (

@@ -14,14 +14,14 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/engine/exec"
-	"fletch/internal/data/budget"
-	"fletch/internal/diag/failpoint"
-	"fletch/internal/files/provider"
-	"fletch/internal/files/readnotes"
-	"fletch/internal/plan"
-	"fletch/internal/sys/machine"
+	"fletch/internal/base/data/budget"
+	"fletch/internal/base/diag/failpoint"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/files/readnotes"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/sys/machine"
 	"fletch/shuffle"
-	"fletch/shuffle/spill"
+	"fletch/worker/internal/spill"
 )
 
 // run is one run of an attempt, which has one at a time. It reads all of the task's input.

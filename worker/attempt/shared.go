@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"fletch/engine/exec"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // sharedStates holds what the attempts of a job share, for each stage with started attempts. They include those that wait for a seat in the

@@ -9,7 +9,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/coro"
 	"fletch/format/textio"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // TestWaitingAttemptKeepsTables lets an attempt wait for memory while another one makes the table of a join. Then the side input is lost.

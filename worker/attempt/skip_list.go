@@ -3,7 +3,7 @@ package attempt
 import (
 	"errors"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // skipList is the exec.RecordSet of a run.

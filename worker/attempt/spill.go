@@ -4,7 +4,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
-	"fletch/shuffle/spill"
+	"fletch/worker/internal/spill"
 )
 
 // spillFile adapts the attempt's spill file to the operators' interface, because neither package knows the other.

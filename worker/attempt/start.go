@@ -7,7 +7,7 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/engine/exec"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Running is an attempt that runs in a coroutine.

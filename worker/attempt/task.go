@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"fletch/engine/exec"
-	"fletch/internal/files/provider"
-	"fletch/internal/files/readnotes"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/files/readnotes"
+	"fletch/internal/base/plan"
 	"fletch/worker/internal/saved"
 )
 

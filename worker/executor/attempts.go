@@ -8,14 +8,14 @@ import (
 	"runtime/pprof"
 	"time"
 
-	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/diag/failpoint"
-	"fletch/internal/plan"
-	"fletch/internal/text/logtext"
+	"fletch/internal/base/diag/failpoint"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/sys/confine"
+	"fletch/internal/base/text/logtext"
+	"fletch/internal/cluster/api"
 	"fletch/shuffle"
 	"fletch/worker/attempt"
-	"fletch/worker/confine"
 )
 
 // running is a running attempt.

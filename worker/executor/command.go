@@ -10,8 +10,8 @@ import (
 	"os/signal"
 	"syscall"
 
-	"fletch/internal/diag/failpoint"
-	"fletch/internal/submit/describe"
+	"fletch/internal/base/diag/failpoint"
+	"fletch/internal/cluster/submit/describe"
 )
 
 // RunCommand runs the command that the first argument names, in a process that Fletch has started for one job's code.

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/keepalive"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // errGone means that the connection to the agent has ended. There is no second one.

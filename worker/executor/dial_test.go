@@ -9,7 +9,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/keepalive"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // stoppedAgent is an agent that is stopped for an hour as soon as an executor has connected, like with SIGSTOP or a

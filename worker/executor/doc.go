@@ -18,7 +18,7 @@
 //	  |  <-------- PutProfile (a call, if Load asked) -------    |
 //
 // Descriptor 3 is a stream socket with gRPC on it. The agent is the server, and the stream Connect carries the messages
-// (see api/fletch/v1/executor.proto). Descriptor 4 is a socket of sequenced packets. Each packet passes one
+// (see internal/cluster/api/fletch/v1/executor.proto). Descriptor 4 is a socket of sequenced packets. Each packet passes one
 // descriptor from the agent, with the name of the attempt as its payload.
 //
 // # Concurrency

@@ -17,12 +17,12 @@ import (
 	"golang.org/x/sys/unix"
 	"google.golang.org/grpc"
 
-	"fletch/api"
 	"fletch/engine"
-	"fletch/internal/files/listing"
-	"fletch/internal/files/publish"
-	"fletch/internal/plan"
-	"fletch/internal/plan/planner"
+	"fletch/internal/base/files/listing"
+	"fletch/internal/base/files/publish"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/plan/planner"
+	"fletch/internal/cluster/api"
 )
 
 func TestMain(m *testing.M) {

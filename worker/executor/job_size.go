@@ -5,7 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // maxListingBytes leaves room in a command for the job's graph, plan and arguments.

@@ -3,8 +3,8 @@ package executor
 import (
 	"runtime/debug"
 
-	"fletch/api"
-	"fletch/internal/sys/machine"
+	"fletch/internal/base/sys/machine"
+	"fletch/internal/cluster/api"
 	"fletch/worker/attempt"
 )
 

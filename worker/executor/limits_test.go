@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"fletch/engine/coro"
-	"fletch/internal/data/budget"
+	"fletch/internal/base/data/budget"
 	"fletch/shuffle"
 	"fletch/worker/attempt"
 )

@@ -10,12 +10,12 @@ import (
 	"slices"
 	"time"
 
-	"fletch/api"
 	"fletch/engine"
 	"fletch/fault"
-	"fletch/internal/commit/steps"
-	"fletch/internal/coord/ratelimit"
-	"fletch/internal/plan"
+	"fletch/internal/base/coord/ratelimit"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
+	"fletch/internal/driver/commit/steps"
 )
 
 // description is the job as the agent has described it.

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // recordBytes is the longest text of a log record. The rest is cut off.

@@ -9,11 +9,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"fletch/api"
 	"fletch/engine"
 	"fletch/engine/coro"
-	"fletch/internal/plan"
-	"fletch/internal/text/logtext"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/text/logtext"
+	"fletch/internal/cluster/api"
 	"fletch/shuffle/transfer"
 	"fletch/worker/attempt"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"syscall"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // explainMissingParent adds the likely cause if this worker lacks a directory above an output, and may not create it.

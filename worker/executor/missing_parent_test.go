@@ -6,7 +6,7 @@ import (
 	"syscall"
 	"testing"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 func TestExplainMissingParent(t *testing.T) {

@@ -6,9 +6,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"fletch/api"
-	"fletch/internal/coord/queue"
-	"fletch/internal/coord/ratelimit"
+	"fletch/internal/base/coord/queue"
+	"fletch/internal/base/coord/ratelimit"
+	"fletch/internal/cluster/api"
 )
 
 // logBytes limits the log records that wait to be sent.

@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"testing"
 
-	"fletch/api"
-	"fletch/internal/submit/describe"
+	"fletch/internal/cluster/api"
+	"fletch/internal/cluster/submit/describe"
 	"fletch/test/harness"
 )
 

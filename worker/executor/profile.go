@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"time"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 	"fletch/worker/attempt"
 )
 

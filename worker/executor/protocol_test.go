@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 	"fletch/test/fakebuild"
 )
 

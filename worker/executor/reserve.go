@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/api"
 	"fletch/engine/coro"
+	"fletch/internal/cluster/api"
 )
 
 // callWait is how long the agent may take to answer a call.

@@ -9,7 +9,7 @@ import (
 
 	"fletch/engine"
 	"fletch/format/textio"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 type closer func()

@@ -13,11 +13,11 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"fletch/api"
 	"fletch/engine/coro"
 	"fletch/fault"
-	"fletch/internal/coord/ratelimit"
-	"fletch/internal/diag/outage"
+	"fletch/internal/base/coord/ratelimit"
+	"fletch/internal/base/diag/outage"
+	"fletch/internal/cluster/api"
 )
 
 // Config configures an executor.

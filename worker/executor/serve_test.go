@@ -16,12 +16,12 @@ import (
 	"testing"
 	"time"
 
-	"fletch/api"
 	"fletch/engine"
 	"fletch/fault"
 	"fletch/format/csvio"
 	"fletch/format/textio"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
 	"fletch/local"
 	"fletch/shuffle"
 )

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"fletch/api"
+	"fletch/internal/cluster/api"
 )
 
 // stackLabel is the profiler's label that marks the goroutines of an attempt. Those that it starts inherit the label.

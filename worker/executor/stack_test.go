@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/api"
 	"fletch/engine"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
 )
 
 func waitsHere(g *gate) { g.entered <- struct{}{}; <-g.leave }

@@ -12,18 +12,18 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/api"
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/commit/decide"
-	_ "fletch/internal/commit/dirclient" // commits outputs by manifest
-	"fletch/internal/commit/steps"
-	"fletch/internal/coord/outcome"
-	"fletch/internal/files/leases"
-	"fletch/internal/files/provider"
-	"fletch/internal/files/publish"
-	"fletch/internal/plan"
-	"fletch/worker/confine"
+	"fletch/internal/base/coord/outcome"
+	"fletch/internal/base/files/leases"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/files/publish"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/sys/confine"
+	"fletch/internal/cluster/api"
+	"fletch/internal/driver/commit/decide"
+	_ "fletch/internal/driver/commit/dirclient" // commits outputs by manifest
+	"fletch/internal/driver/commit/steps"
 )
 
 // listTimeout is how long listing a job's files may take.

@@ -3,9 +3,9 @@ package executor
 import (
 	"testing"
 
-	"fletch/api"
-	"fletch/internal/commit/decide"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
+	"fletch/internal/driver/commit/decide"
 )
 
 func TestStopIsConclusive(t *testing.T) {

@@ -5,10 +5,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"fletch/api"
-	"fletch/internal/diag/outage"
-	stores "fletch/internal/diag/traffic"
-	"fletch/internal/files/provider"
+	"fletch/internal/base/diag/outage"
+	stores "fletch/internal/base/diag/traffic"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/cluster/api"
 )
 
 // traffic is what the agent knows of the executor's traffic.

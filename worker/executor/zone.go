@@ -7,8 +7,8 @@ import (
 	"time"
 	_ "time/tzdata" // for machines without zone files, such as many containers
 
-	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/cluster/api"
 )
 
 // adoptZone makes the time zone in which the job was submitted the local one of this process. It must be called before

@@ -10,7 +10,7 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/plan"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // writeChecksums writes one number for each part, which contest.Checksums adds up. Apart from the columns that name the

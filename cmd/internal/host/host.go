@@ -8,9 +8,9 @@ import (
 
 	"fletch/cmd/internal/open"
 	"fletch/engine"
-	"fletch/internal/submit/describe"
+	"fletch/internal/cluster/plugins"
+	"fletch/internal/cluster/submit/describe"
 	"fletch/local"
-	"fletch/plugins"
 	"fletch/worker/executor"
 )
 

@@ -15,7 +15,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/plugins"
+	"fletch/internal/cluster/plugins"
 )
 
 // Open loads a plugin that has passed plugins.Preflight, and returns its function Job, which must be called with these

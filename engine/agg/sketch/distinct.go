@@ -8,8 +8,8 @@ import (
 
 	"fletch/engine/agg"
 	"fletch/engine/internal/field"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/layout"
 )
 
 // CountDistinct estimates the number of different values, which may have any type that a key can have. Up to 1,024 values it counts their

@@ -11,7 +11,7 @@ import (
 	"fletch/engine/agg"
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/fold"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/layout"
 )
 
 // Quantile estimates the value below which a fraction p of the values lie. The estimate is within 1% of one of the two values between which

@@ -18,7 +18,7 @@ import (
 
 	"fletch/engine/internal/fold"
 	"fletch/engine/internal/operator/aggregate"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/layout"
 )
 
 // folding returns the fold of a sketch. The function words calls add with the number of each value, and with what the sketch keeps of it.

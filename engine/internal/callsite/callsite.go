@@ -71,7 +71,7 @@ func inFletch(f *runtime.Frame) bool {
 
 // callsJob reports whether a frame belongs to a package that calls the job's function. These differ between processes.
 func callsJob(f *runtime.Frame) bool {
-	if hasPrefix(f.Function, "fletch/worker/executor.", "fletch/internal/submit/describe.", "fletch/cmd/internal/host.") {
+	if hasPrefix(f.Function, "fletch/worker/executor.", "fletch/internal/cluster/submit/describe.", "fletch/cmd/internal/host.") {
 		return !strings.HasSuffix(f.File, "_test.go")
 	}
 	return hasPrefix(f.Function, "runtime.", "testing.")

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"unsafe"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/data/convert"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/convert"
 )
 
 // Pointer is the address of a field, with its type.

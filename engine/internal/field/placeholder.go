@@ -6,7 +6,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/internal/sys/noaccess"
+	"fletch/internal/base/sys/noaccess"
 )
 
 // Placeholders returns a record of each type. Reading or writing one faults, now and when the job runs, so no result

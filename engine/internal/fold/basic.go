@@ -11,8 +11,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
 	"fletch/engine/internal/operator/aggregate"
-	"fletch/internal/data/decimal"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/decimal"
+	"fletch/internal/base/data/layout"
 )
 
 // Basic are the functions that fold values of one type. They are nil where the type has no such fold.

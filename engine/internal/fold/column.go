@@ -11,7 +11,7 @@ import (
 
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/operator/aggregate"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // Column says how one field of a result is computed.

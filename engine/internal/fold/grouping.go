@@ -7,7 +7,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/internal/field"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // KeySet is a grouping set. It has a bit for each key that it leaves out, in the order of grouping.keys from the lowest bit on.

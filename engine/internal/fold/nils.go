@@ -7,9 +7,9 @@ import (
 	"unsafe"
 
 	"fletch/engine/internal/operator/aggregate"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/convert"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // Nils carries what a key loses: which of a record's empty slices and maps are nil. Sinks write these as nulls. The accumulator is a

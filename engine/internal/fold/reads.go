@@ -3,8 +3,8 @@ package fold
 import (
 	"reflect"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/data/rowhash"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/rowhash"
 )
 
 // Reads returns the fields of a record that a state depends on. A count reads only whether the record takes part.

@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"slices"
 
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // carries reports whether values of a type have a field at an offset that crosses a shuffle as it would by itself.

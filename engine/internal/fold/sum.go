@@ -5,7 +5,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/internal/operator/aggregate"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/layout"
 )
 
 // Sum is the fold that adds up values of one type. Its result has that type too, but its accumulator may be wider.

@@ -10,10 +10,10 @@ import (
 
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/operator/aggregate"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/clone"
-	"fletch/internal/data/layout"
-	"fletch/internal/data/rowhash"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/clone"
+	"fletch/internal/base/data/layout"
+	"fletch/internal/base/data/rowhash"
 )
 
 // Summary is all columns of a result, with one accumulator for all their states.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"fletch/engine/internal/operator/aggregate"
-	"fletch/internal/data/zone"
+	"fletch/internal/base/data/zone"
 )
 
 // times returns the folds of time.Time.

@@ -13,10 +13,10 @@ import (
 	"time"
 	"unsafe"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/data/convert"
-	"fletch/internal/data/decimal"
-	"fletch/internal/data/purego"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/base/data/decimal"
+	"fletch/internal/base/data/purego"
 )
 
 // OnlyMoves reports whether a function is known to do nothing but move its arguments to its results.

@@ -9,8 +9,8 @@ import (
 	"time"
 	"unsafe"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/data/purego"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/purego"
 	"fletch/test/gobuild"
 )
 

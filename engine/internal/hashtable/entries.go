@@ -4,9 +4,9 @@ import (
 	"encoding/binary"
 	"unsafe"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/data/layout"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/layout"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // Entries are the keys of a table, or some of them, with their accumulators. They are a view of the table's memory, and valid

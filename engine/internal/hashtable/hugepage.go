@@ -3,8 +3,8 @@ package hashtable
 import (
 	"unsafe"
 
-	"fletch/internal/data/purego"
-	"fletch/internal/sys/platform"
+	"fletch/internal/base/data/purego"
+	"fletch/internal/base/sys/platform"
 )
 
 const hugePage = 2 << 20

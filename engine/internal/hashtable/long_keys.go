@@ -3,7 +3,7 @@ package hashtable
 import (
 	"unsafe"
 
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // longKeys holds the bytes of long keys. It has no pointers into its chunks, so the garbage collector does not scan them.

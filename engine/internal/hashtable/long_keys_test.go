@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // TestLongKeys finds each key by its mark, from the shortest long key to keys that need a chunk of their own.

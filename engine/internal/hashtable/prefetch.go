@@ -2,7 +2,7 @@
 
 package hashtable
 
-import "fletch/internal/data/batch"
+import "fletch/internal/base/data/batch"
 
 // prefetch asks the processor to load the slots where the searches for n words begin. The first slot is at slots, and each other
 // one size bytes after the one before. Factor and shift are those of the table. It asks for the cache lines of a slot's first byte

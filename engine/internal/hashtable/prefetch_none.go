@@ -2,7 +2,7 @@
 
 package hashtable
 
-import "fletch/internal/data/batch"
+import "fletch/internal/base/data/batch"
 
 // prefetch does nothing in a build without assembly. The table is only slower.
 func prefetch(*batch.Words, int, *byte, uintptr, uint64, uint) {}

@@ -3,7 +3,7 @@ package hashtable
 import (
 	"unsafe"
 
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // begin returns the place where the search for a key with this hash begins. The loops over vectors of keys repeat its

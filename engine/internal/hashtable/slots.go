@@ -5,8 +5,8 @@ import (
 	"sync"
 	"unsafe"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/layout"
 )
 
 // slot is the beginning of a slot, which its accumulator follows. It is empty if hi is zero, which it is for no key. The other values of lo

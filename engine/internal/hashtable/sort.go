@@ -7,7 +7,7 @@ import (
 	"sort"
 	"strings"
 
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // Sort moves the keys to the places from 0 to Len, in increasing order, and returns them. If byHash is true, their order is

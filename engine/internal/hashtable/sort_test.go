@@ -10,7 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 	_ "fletch/test/seed" // seeds rapid
 )
 

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"weak"
 
-	"fletch/internal/data/budget"
+	"fletch/internal/base/data/budget"
 )
 
 // Spare is what the tables of one operator leave for those of its next tasks: their size, as growing to it takes as long as filling

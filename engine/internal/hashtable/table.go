@@ -8,9 +8,9 @@ import (
 	"reflect"
 	"unsafe"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/data/budget"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/budget"
+	"fletch/internal/base/data/layout"
 )
 
 // Table holds one accumulator per key. It uses open addressing with linear probing: the search for a key begins

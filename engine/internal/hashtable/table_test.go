@@ -13,9 +13,9 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine/coro"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/budget"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/budget"
+	"fletch/internal/base/data/layout"
 )
 
 // vectorKeys is how many keys the tests look for at a time.

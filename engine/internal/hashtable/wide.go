@@ -4,8 +4,8 @@ import (
 	"reflect"
 	"unsafe"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/layout"
 )
 
 // wideAccs holds accumulators that are too large for slots, in the order in which their keys were added. A slot then

@@ -12,7 +12,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // column returns an array of values that are given as JSON.

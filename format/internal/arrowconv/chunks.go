@@ -10,7 +10,7 @@ import (
 
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // A chunk ends after so many values or bytes of strings. No task counts the memory of chunks, so they stay small.

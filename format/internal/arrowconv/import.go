@@ -1,5 +1,5 @@
 // Package arrowconv converts between the Arrow columns of other programs and those of Fletch's records, which package
-// internal/data/batch defines. Conversions are lossless: a row with a value that does not fit is reported as bad. A damaged column
+// internal/base/data/batch defines. Conversions are lossless: a row with a value that does not fit is reported as bad. A damaged column
 // causes a panic, never an invalid result.
 //
 // Package cast converts the values. This package handles Arrow's layouts: nulls, dictionaries, the forms of strings, lists, maps and structs.
@@ -18,7 +18,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/format/internal/jsontext"
-	"fletch/internal/data/convert"
+	"fletch/internal/base/data/convert"
 )
 
 // Error says what is wrong with a column.

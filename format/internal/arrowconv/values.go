@@ -14,7 +14,7 @@ import (
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/jsontext"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // values converts what a column holds to a type. It returns the buffers after the bitmap, and the children. Where a value is

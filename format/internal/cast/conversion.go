@@ -8,7 +8,7 @@ import (
 
 	"fletch/format/internal/flat"
 	"fletch/format/internal/jsontext"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // Conversion turns stored values into those of a field. It has no state, so tasks may share it.

@@ -13,7 +13,7 @@ import (
 
 	"fletch/format/internal/exact"
 	"fletch/format/internal/flat"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // Widen sets out to the digits of as many decimals of src, from the one with the number first on. Digits that need more than 128 bits become

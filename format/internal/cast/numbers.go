@@ -8,7 +8,7 @@ import (
 
 	"fletch/format/internal/exact"
 	"fletch/format/internal/flat"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // toNumbers converts integers, floats and decimals to one of these types. The values decide: one that does not fit is bad.

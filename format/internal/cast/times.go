@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"fletch/format/internal/flat"
-	"fletch/internal/data/zerocopy"
-	"fletch/internal/text/timetext"
+	"fletch/internal/base/data/zerocopy"
+	"fletch/internal/base/text/timetext"
 )
 
 // Instant is a time.Time as package batch has it, in one value.

@@ -7,9 +7,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/fault"
-	"fletch/internal/data/convert"
-	"fletch/internal/plan"
-	"fletch/internal/plan/where"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/plan/where"
 )
 
 // Choose returns the files whose directories match the conditions of source.InDirectories. The listing has excluded only

@@ -13,8 +13,8 @@ import (
 
 	"fletch/fault"
 	"fletch/format/internal/jsontext"
-	"fletch/internal/data/convert"
-	"fletch/internal/plan/where"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/base/plan/where"
 )
 
 // valueOf returns the value that the directories above a file give a column. If several name it, the innermost one counts. If no name

@@ -11,7 +11,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/fault"
-	"fletch/internal/diag/faulttest"
+	"fletch/internal/base/diag/faulttest"
 )
 
 var records = arrow.NewSchema([]arrow.Field{

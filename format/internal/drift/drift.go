@@ -6,8 +6,8 @@ package drift
 import (
 	"slices"
 
-	"fletch/internal/data/convert"
-	"fletch/internal/files/columns"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/base/files/columns"
 )
 
 // Column is a column of a file that has a schema.

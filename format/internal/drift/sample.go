@@ -9,8 +9,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/format/internal/jsontext"
-	"fletch/internal/data/convert"
-	"fletch/internal/files/columns"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/base/files/columns"
 )
 
 const (

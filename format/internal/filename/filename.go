@@ -12,9 +12,9 @@ import (
 	"fletch/engine"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/missingfield"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/convert"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/base/plan"
 )
 
 // Index returns the field that would take a column of this name, or -1.

@@ -14,7 +14,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/format/internal/flat"
-	"fletch/internal/files/pathname"
+	"fletch/internal/base/files/pathname"
 )
 
 // nameType is a dictionary, so that a batch has its name once, and not once for each row.

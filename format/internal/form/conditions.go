@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"reflect"
 
-	"fletch/internal/plan/where"
+	"fletch/internal/base/plan/where"
 )
 
 // CheckConditions refuses conditions that would select other rows than they seem to: they see what a file stores, not what a field decodes.

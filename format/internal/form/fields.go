@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"fletch/internal/data/convert"
-	"fletch/internal/data/decimal"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/base/data/decimal"
 )
 
 // jsonField is a field of a struct, or of a struct embedded in it, as encoding/json sees it.

@@ -14,9 +14,9 @@ import (
 	"fletch/format/internal/jsontext"
 	"fletch/format/sink"
 	"fletch/format/source"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/convert"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // Source is for records of any type. A format converts it to that of its records at the end, so that little of the format is generic.

@@ -18,7 +18,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine"
-	"fletch/internal/data/decimal"
+	"fletch/internal/base/data/decimal"
 	_ "fletch/test/seed" // seeds rapid
 )
 

@@ -11,7 +11,7 @@ import (
 	"unsafe"
 
 	"fletch/format/internal/jsontext"
-	"fletch/internal/data/convert"
+	"fletch/internal/base/data/convert"
 )
 
 // jsonForm is the form in JSON files. It follows encoding/json for types with json tags or methods, and for everything within such structs.

@@ -14,8 +14,8 @@ import (
 
 	"fletch/engine"
 	"fletch/format/internal/jsontext"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/convert"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/convert"
 )
 
 // oldForm writes what old_forms.go reads: it ignores tags and methods.

@@ -5,8 +5,8 @@ import (
 
 	"fletch/format/internal/jsontext"
 	"fletch/format/sink"
-	"fletch/internal/data/convert"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/base/plan"
 )
 
 // SetMembers makes a sink, which has its codec, store the paths and kinds of its columns for later appends. A new output needs

@@ -13,8 +13,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"fletch/format/internal/jsontext"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/convert"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/convert"
 )
 
 // of returns the form of a record or a field. No old form has pointers or maps.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/data/convert"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/convert"
 )
 
 // record adds to a form what applies to the record as a whole: a pointer to a struct has the struct's columns, and the columns of

@@ -6,9 +6,9 @@ import (
 
 	"fletch/engine"
 	"fletch/format/source"
-	"fletch/internal/data/convert"
-	"fletch/internal/plan"
-	"fletch/internal/plan/where"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/plan/where"
 )
 
 // Scan is engine.From for a format that stores columns, and so is cheap to read again. Unless reading runs code of the job, it tells the

@@ -9,7 +9,7 @@ import (
 	"unsafe"
 
 	"fletch/format/internal/jsontext"
-	"fletch/internal/data/convert"
+	"fletch/internal/base/data/convert"
 )
 
 // unmarshaler reads the JSON of a type that has a method for it.

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"io"
 
-	"fletch/internal/files/content"
+	"fletch/internal/base/files/content"
 )
 
 // Decompress returns the bytes of r, decompressed if they are compressed. Unlike a File, it accepts any content and does not decode it. The

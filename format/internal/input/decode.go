@@ -8,7 +8,7 @@ import (
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/transform"
 
-	"fletch/internal/files/content"
+	"fletch/internal/base/files/content"
 )
 
 const unmarked = `UTF-16 without a byte order mark: read it with the option source.Encoding("utf-16le") or ` +

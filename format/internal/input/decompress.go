@@ -10,7 +10,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/mikelolasagasti/xz"
 
-	"fletch/internal/files/content"
+	"fletch/internal/base/files/content"
 )
 
 const (

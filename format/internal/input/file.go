@@ -15,11 +15,11 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/files/content"
-	"fletch/internal/files/provider"
-	"fletch/internal/plan"
-	"fletch/internal/probe"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/files/content"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/probe"
 )
 
 const (

@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 
-	"fletch/internal/data/bufpool"
-	"fletch/internal/files/content"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/files/content"
+	"fletch/internal/base/plan"
 )
 
 // Head returns up to n bytes from the beginning of a file's text, and about how many bytes of the file hold them.

@@ -8,10 +8,10 @@ import (
 
 	"golang.org/x/text/encoding"
 
-	"fletch/internal/files/content"
-	"fletch/internal/files/provider"
-	"fletch/internal/files/readnotes"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/content"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/files/readnotes"
+	"fletch/internal/base/plan"
 )
 
 // endOfLine returns where the text of a file ends that had the given size when it was listed. If the file has grown

@@ -7,7 +7,7 @@ import (
 	"errors"
 	"io"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // LineAt returns the number of the line that contains an offset of a file's text. It reads the file from the beginning,

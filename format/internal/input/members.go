@@ -11,7 +11,7 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zlib"
 
-	"fletch/internal/files/content"
+	"fletch/internal/base/files/content"
 )
 
 // members reads the members of a compressed file as one text. What follows the last member is padding, or was left by a

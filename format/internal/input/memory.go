@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"fletch/fault"
-	"fletch/internal/data/budget"
+	"fletch/internal/base/data/budget"
 )
 
 // Memory is the task's share of memory. Buffers that are not small are taken from it.

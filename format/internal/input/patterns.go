@@ -1,6 +1,6 @@
 package input
 
-import "fletch/internal/plan"
+import "fletch/internal/base/plan"
 
 // Of returns the input of a source that reads the files which patterns name. Without a pattern it has an empty one, which the engine refuses: no
 // pattern at all would silently read nothing.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"fletch/internal/files/provider"
+	"fletch/internal/base/files/provider"
 )
 
 const (

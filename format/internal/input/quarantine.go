@@ -10,8 +10,8 @@ import (
 	"fletch/engine"
 	"fletch/engine/coro"
 	"fletch/engine/exec"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/plan"
 )
 
 // Verify is the engine.Source.Verify of text: it decompresses a file that is compressed, up to its end or

@@ -13,7 +13,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/files/content"
+	"fletch/internal/base/files/content"
 )
 
 // stream is the text of a file whose bytes are not the text. It decompresses, decodes, and makes lines end in \n.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // Reserve is asked before a buffer of the given size is allocated. Its error ends the reading. The buffers are those of

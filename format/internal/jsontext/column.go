@@ -7,8 +7,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/internal/data/convert"
-	"fletch/internal/data/decimal"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/base/data/decimal"
 )
 
 // column collects the values of one column from JSON.

@@ -6,8 +6,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/text/timetext"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/text/timetext"
 )
 
 // Dates writes dates as 2026-05-01, without quotes.

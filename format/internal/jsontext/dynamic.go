@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"fletch/internal/data/convert"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // ParseValue returns a JSON value as encoding/json does with UseNumber. Its strings may be views of text.

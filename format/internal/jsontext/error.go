@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode"
 
-	"fletch/internal/text/truncate"
+	"fletch/internal/base/text/truncate"
 )
 
 // Error says what is wrong with a value.

@@ -1,5 +1,5 @@
 // Package jsontext writes Arrow values as JSON text and reads them back, for the formats that contain such text. It
-// knows only the columns that records of Go types have (see internal/data/batch). Compile writes; Records and Parser
+// knows only the columns that records of Go types have (see internal/base/data/batch). Compile writes; Records and Parser
 // read, straight into the buffers of columns. A new type of columns has one case in compile and one in valuesOf.
 //
 //	bool, numbers      JSON's own; a float that is NaN or infinite is an error, because JSON has no such numbers
@@ -12,7 +12,7 @@
 //	maps               objects, if the keys are strings, integers or dates
 //	null               null; an Optional that holds a nil value is also written as null
 //
-// The marks of package internal/data/convert change how a column is written and read. Reading accepts more: see package jsonio.
+// The marks of package internal/base/data/convert change how a column is written and read. Reading accepts more: see package jsonio.
 package jsontext
 
 import (
@@ -25,8 +25,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"fletch/internal/data/convert"
-	"fletch/internal/data/decimal"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/base/data/decimal"
 )
 
 // Encoder writes the values of one column, batch by batch. It is not safe for concurrent use.

@@ -13,8 +13,8 @@ import (
 	"go.uber.org/goleak"
 	"pgregory.net/rapid"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/data/decimal"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/decimal"
 	_ "fletch/test/seed" // seeds rapid
 )
 

@@ -6,7 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"fletch/internal/data/convert"
+	"fletch/internal/base/data/convert"
 )
 
 // Marked reports whether a column has one of the marks of package convert.

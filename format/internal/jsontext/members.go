@@ -10,7 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/internal/data/convert"
+	"fletch/internal/base/data/convert"
 )
 
 // members are objects. The members that no field names are skipped. If an object has a member twice, the last one

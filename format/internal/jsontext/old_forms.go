@@ -8,7 +8,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/data/convert"
+	"fletch/internal/base/data/convert"
 )
 
 // GoName returns the path under which Fletch 1.7 wrote a member, or nil if that was its name.

@@ -11,8 +11,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"pgregory.net/rapid"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/data/convert"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/convert"
 )
 
 // optionals has nullable fields of each kind, at each level.

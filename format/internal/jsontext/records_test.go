@@ -11,8 +11,8 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/data/convert"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/convert"
 )
 
 // read returns the record in text.

@@ -12,8 +12,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/internal/data/decimal"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/decimal"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // scalars are values of a fixed width.

@@ -5,7 +5,7 @@ import (
 	"math/bits"
 	"slices"
 
-	"fletch/internal/data/convert"
+	"fletch/internal/base/data/convert"
 )
 
 // Text is JSON that is being read.

@@ -10,7 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/internal/text/timetext"
+	"fletch/internal/base/text/timetext"
 )
 
 // varlen are values of varying length.

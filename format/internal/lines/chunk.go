@@ -4,7 +4,7 @@ import (
 	"bytes"
 
 	"fletch/engine/exec"
-	"fletch/internal/files/content"
+	"fletch/internal/base/files/content"
 )
 
 const (

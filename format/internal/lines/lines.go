@@ -13,7 +13,7 @@ import (
 
 	"fletch/fault"
 	"fletch/format/internal/input"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 const (

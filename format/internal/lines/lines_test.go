@@ -10,10 +10,10 @@ import (
 
 	"fletch/fault"
 	"fletch/format/internal/input/inputtest"
-	"fletch/internal/diag/faulttest"
-	"fletch/internal/files/content"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/plan"
+	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/files/content"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/plan"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"fletch/format/internal/input"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/plan"
 )
 
 // rangeReader reads one range of a file as blocks. Only one goroutine may use it at a time.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"fletch/fault"
-	"fletch/internal/diag/faulttest"
+	"fletch/internal/base/diag/faulttest"
 )
 
 // writes records the size of each write.

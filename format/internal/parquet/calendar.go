@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"fletch/format/internal/flat"
-	"fletch/internal/data/zerocopy"
-	"fletch/internal/text/timetext"
+	"fletch/internal/base/data/zerocopy"
+	"fletch/internal/base/text/timetext"
 )
 
 // HybridCalendar is the calendar of java.util, which is Julian before 15 October 1582. Spark calls it legacy. Parquet and Go are

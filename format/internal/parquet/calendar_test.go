@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"fletch/format/internal/flat"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // TestJulianShift counts the days of the Julian calendar backwards from its last one.

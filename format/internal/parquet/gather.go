@@ -7,8 +7,8 @@ import (
 	"unsafe"
 
 	"fletch/format/internal/flat"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // maxReserved is the most room that is made for strings before they are there.

@@ -7,7 +7,7 @@ import (
 	"math/bits"
 	"unsafe"
 
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/zerocopy"
 )
 
 var errPage = Damagef("the values of a page end too early: the file is damaged")

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"unsafe"
 
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // AppendHybrid adds integers of up to width bits in the encoding of levels and dictionary entries.

@@ -7,7 +7,7 @@ import (
 	"unsafe"
 
 	"fletch/format/internal/flat"
-	"fletch/internal/data/bufpool"
+	"fletch/internal/base/data/bufpool"
 )
 
 // Views is a Decoder of PLAIN strings that can also leave them where they are.

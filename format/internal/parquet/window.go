@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 
-	"fletch/internal/data/bufpool"
+	"fletch/internal/base/data/bufpool"
 )
 
 // Window decompresses a page of Snappy as it is read. Some writers put a whole column chunk into a page. In pieces, that stays in the processor's

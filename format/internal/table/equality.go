@@ -11,7 +11,7 @@ import (
 	"fletch/format/internal/input"
 	"fletch/format/internal/parquet"
 	"fletch/format/internal/tablescan"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"fletch/internal/text/units"
+	"fletch/internal/base/text/units"
 )
 
 // The methods in this file concern what a Scan with Since can't deliver as appended rows.

@@ -10,7 +10,7 @@ import (
 
 	"fletch/format/internal/exact"
 	"fletch/format/internal/jsontext"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // keyColumns returns the keys of equality deletes under unique names, since a dropped one may have the name of another, and the columns as

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"slices"
 
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // layout is what all tasks of a source need. It is plan.Found.Layout, as JSON.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"fletch/internal/plan/where"
+	"fletch/internal/base/plan/where"
 )
 
 // Options are the options that both formats have.

@@ -10,8 +10,8 @@ import (
 
 	"fletch/format/internal/parquet"
 	"fletch/format/internal/tablescan"
-	"fletch/internal/plan"
-	"fletch/internal/plan/where"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/plan/where"
 )
 
 var positionColumns = arrow.NewSchema([]arrow.Field{

@@ -8,8 +8,8 @@ import (
 
 	"fletch/engine"
 	"fletch/format/internal/tablescan"
-	"fletch/internal/plan"
-	"fletch/internal/probe"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/probe"
 )
 
 // Probe reads the metadata of the snapshot that the options select. Its Snapshot.Scan is called several times.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"fletch/format/internal/parquet"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // projection makes the schema by which a file is read. It has the fields of the table, under their present names. Each column is one of the

@@ -10,8 +10,8 @@ import (
 	"fletch/fault"
 	"fletch/format/internal/parquet"
 	"fletch/format/source"
-	"fletch/internal/diag/faulttest"
-	"fletch/internal/plan/where"
+	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/plan/where"
 	"fletch/local"
 )
 

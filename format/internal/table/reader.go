@@ -14,8 +14,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/format/internal/input"
 	"fletch/format/internal/tablescan"
-	"fletch/internal/files/provider"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/plan"
 )
 
 // reader returns the rows of a split. It finds the deleted rows of all its files before the first batch, so that it reads a delete file once,

@@ -16,8 +16,8 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/fault"
-	"fletch/internal/diag/faulttest"
-	"fletch/internal/files/object/objecttest"
+	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/files/object/objecttest"
 	"fletch/local"
 	_ "fletch/test/seed" // seeds rapid
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"fletch/internal/text/units"
+	"fletch/internal/base/text/units"
 )
 
 // Commit is what one version of a table has done to its data files.

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"fletch/format/internal/tablescan"
-	"fletch/internal/sys/vfs"
+	"fletch/internal/base/sys/vfs"
 )
 
 // Bounds is what metadata says about the values of a field. Min and Max are of the type Value.

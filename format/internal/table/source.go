@@ -20,10 +20,10 @@ import (
 	"fletch/format/internal/tablescan"
 	"fletch/format/parquetio"
 	"fletch/format/source"
-	"fletch/internal/files/fileref"
-	"fletch/internal/files/listing"
-	"fletch/internal/plan"
-	"fletch/internal/probe"
+	"fletch/internal/base/files/fileref"
+	"fletch/internal/base/files/listing"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/probe"
 )
 
 // Read returns the rows of a table. op is the name of the format's function, such as "delta.Read". set has all its options, of which o are the

@@ -14,7 +14,7 @@ import (
 	"fletch/format/parquetio"
 	"fletch/format/sink"
 	"fletch/format/source"
-	"fletch/internal/diag/faulttest"
+	"fletch/internal/base/diag/faulttest"
 	"fletch/local"
 )
 

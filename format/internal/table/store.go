@@ -11,13 +11,13 @@ import (
 	"strings"
 
 	"fletch/fault"
-	"fletch/internal/commit/dirstore"
-	"fletch/internal/files/content"
-	"fletch/internal/files/fileref"
-	"fletch/internal/files/listing"
-	"fletch/internal/files/provider"
-	"fletch/internal/plan"
-	"fletch/internal/text/units"
+	"fletch/internal/base/files/content"
+	"fletch/internal/base/files/fileref"
+	"fletch/internal/base/files/listing"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/text/units"
+	"fletch/internal/driver/commit/dirstore"
 )
 
 // Store reaches the files of one table. Its methods take locations as metadata has them, without escapes: file:/a, s3a://bucket/a.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"fletch/format/internal/exact"
-	"fletch/internal/text/timetext"
+	"fletch/internal/base/text/timetext"
 )
 
 // Value is a value of a field, encoded as its Kind says. That is also how Parquet encodes statistics. nil is null; an empty string is not nil.

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"fletch/internal/files/provider"
+	"fletch/internal/base/files/provider"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/format/internal/input"
 	"fletch/format/internal/parquet"
-	"fletch/internal/plan"
-	"fletch/internal/plan/where"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/plan/where"
 )
 
 // Spec says what to read of each file.

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"fletch/engine/exec"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Restored is the net effect of restores on the commits with a key: see plan.Audit. The newest commit is first.

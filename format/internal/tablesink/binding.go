@@ -11,8 +11,8 @@ import (
 	"fletch/format/internal/table"
 	"fletch/format/internal/tablescan"
 	"fletch/format/parquetio"
-	"fletch/internal/data/convert"
-	"fletch/internal/probe"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/driver/probe"
 )
 
 // binding writes records as the columns of a table. The files lack the columns that the records lack. Only one task may use it.

@@ -12,7 +12,7 @@ import (
 
 	"fletch/fault"
 	"fletch/format/internal/table"
-	"fletch/internal/commit/dirstore"
+	"fletch/internal/driver/commit/dirstore"
 )
 
 func (s *sink) cleanup(ctx context.Context, id string) error {

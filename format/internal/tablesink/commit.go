@@ -15,8 +15,8 @@ import (
 
 	"fletch/fault"
 	"fletch/format/internal/table"
-	"fletch/internal/coord/backoff"
-	"fletch/internal/files/publish"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/base/files/publish"
 )
 
 // committer is one call of a commit. Others may overlap with it.

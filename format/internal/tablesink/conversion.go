@@ -16,7 +16,7 @@ import (
 	"fletch/format/internal/flat"
 	"fletch/format/internal/table"
 	"fletch/format/internal/tablescan"
-	"fletch/internal/data/zerocopy"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // conversion appends a field's values to those of a column. It stops at a value that the column can't hold exactly, and describes that. It

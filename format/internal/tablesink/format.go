@@ -13,8 +13,8 @@ import (
 
 	"fletch/format/internal/cast"
 	"fletch/format/internal/table"
-	"fletch/internal/files/publish"
-	"fletch/internal/plan"
+	"fletch/internal/base/files/publish"
+	"fletch/internal/base/plan"
 )
 
 // Format reaches one table. Errors need not name it.

@@ -13,8 +13,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/format/internal/table"
 	"fletch/format/internal/tablescan"
-	"fletch/internal/commit/dirstore"
-	"fletch/internal/files/provider"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/driver/commit/dirstore"
 )
 
 // maxStoring is how many files of a task may be syncing or uploading while it writes the next one.

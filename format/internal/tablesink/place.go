@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/format/internal/table"
-	"fletch/internal/commit/dirstore"
-	"fletch/internal/files/provider"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/driver/commit/dirstore"
 )
 
 // ownDir has Fletch's own files. The maintenance of Spark and delta-rs skips names that begin with an underscore. The

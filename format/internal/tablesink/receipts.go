@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/format/internal/table"
-	"fletch/internal/files/provider"
+	"fletch/internal/base/files/provider"
 )
 
 const maxRequests = 32 // at once

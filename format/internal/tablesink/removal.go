@@ -8,7 +8,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/format/internal/table"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Names is a set of File.Name. These are random, so they identify files even after a table has moved.

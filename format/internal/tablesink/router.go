@@ -13,8 +13,8 @@ import (
 	"fletch/fault"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/table"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/gather"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/gather"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 
 	"fletch/fault"
 	"fletch/format/internal/table"
-	"fletch/internal/commit/dirstore"
+	"fletch/internal/driver/commit/dirstore"
 )
 
 // Shelter says where files survive the maintenance of engines that remove even hidden files, as Trino does.

@@ -17,7 +17,7 @@ import (
 	"fletch/format/internal/form"
 	"fletch/format/internal/table"
 	options "fletch/format/sink"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // The names of the options that both formats have, for sink.Own.

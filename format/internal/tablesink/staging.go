@@ -18,9 +18,9 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/format/internal/table"
-	"fletch/internal/coord/backoff"
-	"fletch/internal/files/fileref"
-	"fletch/internal/sys/vfs"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/base/files/fileref"
+	"fletch/internal/base/sys/vfs"
 )
 
 const stagingFormat = 1

@@ -10,7 +10,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/format/internal/table"
-	"fletch/internal/commit/dirstore"
+	"fletch/internal/driver/commit/dirstore"
 )
 
 // State is how a table's metadata holds a value of the engine. At most one field is set.

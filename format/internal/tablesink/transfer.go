@@ -7,7 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"fletch/internal/commit/dirstore"
+	"fletch/internal/driver/commit/dirstore"
 )
 
 // transfer takes what the routers have shuffled, in batches whose rows have the same label. Its receipt names a file that lists the data

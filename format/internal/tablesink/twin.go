@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"fletch/format/internal/table"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 func twinAdvice(twin *plan.Node) string {

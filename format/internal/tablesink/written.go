@@ -10,7 +10,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/format/internal/table"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // received has the files of some receipts. The commit that follows a call of written need not read them again.

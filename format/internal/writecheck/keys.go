@@ -6,7 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"fletch/internal/data/rowhash"
+	"fletch/internal/base/data/rowhash"
 )
 
 // UniqueKeys requires that a map has each key once. Without it, the entries are written as a list.

@@ -8,8 +8,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"pgregory.net/rapid"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/data/rowhash"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/rowhash"
 	_ "fletch/test/seed" // seeds rapid
 )
 

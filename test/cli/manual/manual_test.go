@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/sys/platform"
+	"fletch/internal/base/sys/platform"
 	"fletch/test/harness"
 	"fletch/test/internal/clitest"
 )

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"fletch/internal/sys/kerneltest"
+	"fletch/internal/base/sys/kerneltest"
 )
 
 // TestFeatures shows that the machine has what restrict takes away. TestRestrict runs it again, and expects it to fail.

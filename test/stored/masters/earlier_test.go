@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"fletch/client"
-	"fletch/internal/sys/disktest"
+	"fletch/internal/base/sys/disktest"
 	"fletch/report"
 	"fletch/test/harness"
 )
@@ -23,7 +23,7 @@ var describedJob = regexp.MustCompile(`(?m)^job (\S+) (\w+),`)
 func TestEarlierDirectories(t *testing.T) {
 	lockAddresses(t)
 	job := fletch.Plugin(t, "../../cluster/testdata/jobs/unruly")
-	testdata := here(t, "../../../master/replica/testdata")
+	testdata := here(t, "../../../master/internal/replica/testdata")
 	for name, l := range map[string]layout{
 		"format3-log":      {"bf47677548608bba", "127.0.0.1:28185", "127.0.0.1:15253"}, // 1.0
 		"format3-snapshot": {"bf47677548608bba", "127.0.0.1:28185", "127.0.0.1:15253"}, // 1.0

@@ -10,7 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"fletch/internal/data/frame"
+	"fletch/internal/base/data/frame"
 )
 
 const (

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"fletch/engine"
-	"fletch/internal/data/batch"
-	"fletch/internal/files/provider"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/files/provider"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write the stored results of the current format, if there are none")

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"fletch/internal/files/provider"
+	"fletch/internal/base/files/provider"
 )
 
 const day = 24 * time.Hour

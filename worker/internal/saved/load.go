@@ -8,7 +8,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/files/provider"
+	"fletch/internal/base/files/provider"
 )
 
 // load is a segment that a goroutine reads and decodes.

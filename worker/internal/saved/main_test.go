@@ -19,9 +19,9 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/batch"
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/objecttest"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/objecttest"
 )
 
 // buckets has the *objecttest.Memory of each bucket of the scheme bucket.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/files/provider"
+	"fletch/internal/base/files/provider"
 )
 
 // isSmall reports whether so many bytes are worth merging with more.

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"fletch/internal/files/provider"
+	"fletch/internal/base/files/provider"
 )
 
 // stepped calls a function before and after each operation of a folder, and between the files of a listing. Its error ends the operation.

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"fletch/internal/files/provider"
+	"fletch/internal/base/files/provider"
 )
 
 func TestMergedSegmentKeepsTheModeOfItsSources(t *testing.T) {

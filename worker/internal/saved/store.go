@@ -24,7 +24,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/files/provider"
+	"fletch/internal/base/files/provider"
 )
 
 const (

@@ -14,9 +14,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/fault"
-	"fletch/internal/files/provider"
-	"fletch/internal/files/storagetest"
-	"fletch/internal/sys/disktest"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/files/storagetest"
+	"fletch/internal/base/sys/disktest"
 )
 
 func TestSavesAndMerges(t *testing.T) {

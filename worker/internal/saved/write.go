@@ -13,8 +13,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/ipc"
 
 	"fletch/fault"
-	"fletch/internal/data/gather"
-	"fletch/internal/data/zone"
+	"fletch/internal/base/data/gather"
+	"fletch/internal/base/data/zone"
 )
 
 // batchBytes is the size at which a batch ends.

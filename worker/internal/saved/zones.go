@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 
-	"fletch/internal/data/zone"
+	"fletch/internal/base/data/zone"
 )
 
 // The times in a segment's columns are in UTC, because other programs read them. Their zones are at the end of Arrow's

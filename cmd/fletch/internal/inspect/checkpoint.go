@@ -9,11 +9,11 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/commit/checkpoint"
-	"fletch/internal/data/convert"
-	"fletch/internal/plan"
-	"fletch/internal/probe"
-	"fletch/internal/text/units"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/text/units"
+	"fletch/internal/driver/commit/checkpoint"
+	"fletch/internal/driver/probe"
 )
 
 // splitName returns the directory of a file, with the options of a store, and its name.

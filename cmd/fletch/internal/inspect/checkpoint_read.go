@@ -10,10 +10,10 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/commit/checkpoint"
-	"fletch/internal/data/zone"
-	"fletch/internal/files/provider"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/zone"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/commit/checkpoint"
 )
 
 // storedCheckpoint reads the finished pieces of a checkpoint, or a single piece, without the job that wrote them.

@@ -5,9 +5,9 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/commit/checkpoint"
-	"fletch/internal/data/decimal"
-	"fletch/internal/probe"
+	"fletch/internal/base/data/decimal"
+	"fletch/internal/driver/commit/checkpoint"
+	"fletch/internal/driver/probe"
 )
 
 func checkpointFields(columns []checkpoint.Column) (fields []arrow.Field, _ error) {

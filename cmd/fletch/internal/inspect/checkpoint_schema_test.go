@@ -8,8 +8,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/internal/commit/checkpoint"
-	"fletch/internal/data/frame"
+	"fletch/internal/base/data/frame"
+	"fletch/internal/driver/commit/checkpoint"
 )
 
 // FuzzCheckpointColumns decodes an intact frame with columns that need not be its own.

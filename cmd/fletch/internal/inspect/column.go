@@ -6,8 +6,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/data/convert"
-	"fletch/internal/probe"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/driver/probe"
 )
 
 // fieldOf returns what package batch makes of a column's Go type, which exists only as text.

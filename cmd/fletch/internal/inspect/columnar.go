@@ -9,8 +9,8 @@ import (
 
 	"fletch/format/arrowio"
 	"fletch/format/parquetio"
-	"fletch/internal/plan"
-	"fletch/internal/probe"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/probe"
 )
 
 // describe finds the columns and rows of Parquet or Arrow files in their metadata.

@@ -9,7 +9,7 @@ import (
 
 	"fletch/format/csvio"
 	"fletch/format/source"
-	"fletch/internal/probe"
+	"fletch/internal/driver/probe"
 )
 
 // Config overrides what would be detected. Each field up to Records has the flag of its name.

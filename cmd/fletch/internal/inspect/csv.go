@@ -9,8 +9,8 @@ import (
 	"strconv"
 
 	"fletch/format/csvio"
-	"fletch/internal/probe"
-	"fletch/internal/text/units"
+	"fletch/internal/base/text/units"
+	"fletch/internal/driver/probe"
 )
 
 // inferCSV finds the options and the columns of CSV files.

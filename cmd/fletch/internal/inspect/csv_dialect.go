@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"fletch/format/csvio"
-	"fletch/internal/probe"
+	"fletch/internal/driver/probe"
 )
 
 // dialect says how the records of CSV files are found.

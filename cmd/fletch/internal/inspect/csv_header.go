@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/internal/probe"
+	"fletch/internal/driver/probe"
 )
 
 // This file tells the rows of a table from comments, titles and headers.

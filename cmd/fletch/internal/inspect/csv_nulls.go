@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"fletch/format/csvio"
-	"fletch/internal/probe"
+	"fletch/internal/driver/probe"
 )
 
 // databaseNull is the only word for no value that is hardly ever meant as text.

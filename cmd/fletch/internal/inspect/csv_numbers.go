@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"fletch/format/csvio"
-	"fletch/internal/probe"
+	"fletch/internal/driver/probe"
 )
 
 // maxIntegerDigits is how many digits a spreadsheet or a float64 keeps. A longer number is more often an ID than an amount.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"fletch/format/csvio"
-	"fletch/internal/probe"
+	"fletch/internal/driver/probe"
 )
 
 // timeTypeOf returns the type of values that are all dates or times, and otherwise that of strings.

@@ -9,7 +9,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/format/csvio"
-	"fletch/internal/probe"
+	"fletch/internal/driver/probe"
 )
 
 // textColumn is a column of CSV with its values in the sample.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/plan/where"
-	"fletch/internal/probe"
+	"fletch/internal/base/plan/where"
+	"fletch/internal/driver/probe"
 )
 
 // addDirectories adds the columns whose values are in the names of directories, such as year=2026.

@@ -12,10 +12,10 @@ import (
 	"strings"
 
 	"fletch/format/textio"
-	"fletch/internal/files/content"
-	"fletch/internal/files/provider"
-	"fletch/internal/plan"
-	"fletch/internal/probe"
+	"fletch/internal/base/files/content"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/probe"
 )
 
 // The formats of files. The package of each has its name, followed by "io".

@@ -13,9 +13,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"fletch/internal/data/convert"
-	"fletch/internal/data/decimal"
-	"fletch/internal/probe"
+	"fletch/internal/base/data/convert"
+	"fletch/internal/base/data/decimal"
+	"fletch/internal/driver/probe"
 )
 
 // Value is a record, or a value in one.

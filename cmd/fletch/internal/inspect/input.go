@@ -18,10 +18,10 @@ import (
 	"fletch/format/source"
 	"fletch/format/textio"
 	"fletch/format/warcio"
-	"fletch/internal/files/jobinput"
-	"fletch/internal/files/pathname"
-	"fletch/internal/plan"
-	"fletch/internal/probe"
+	"fletch/internal/base/files/jobinput"
+	"fletch/internal/base/files/pathname"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/probe"
 )
 
 // Input is what is known about a table, or about the files of a pattern.

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"fletch/format/jsonio"
-	"fletch/internal/files/content"
-	"fletch/internal/probe"
+	"fletch/internal/base/files/content"
+	"fletch/internal/driver/probe"
 )
 
 func parseJSON(text []byte, depth int) (v probe.Value, rest []byte, valid bool) {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"fletch/internal/probe"
+	"fletch/internal/driver/probe"
 )
 
 const (

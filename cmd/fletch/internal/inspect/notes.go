@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"fletch/internal/probe"
-	"fletch/internal/text/units"
+	"fletch/internal/base/text/units"
+	"fletch/internal/driver/probe"
 )
 
 // note states a guess and the flag that overrides it. It must not quote a record, because fletch init writes it into the job.

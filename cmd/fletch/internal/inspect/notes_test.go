@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/probe"
+	"fletch/internal/driver/probe"
 )
 
 // values returns all records as JSON without the names of the columns.

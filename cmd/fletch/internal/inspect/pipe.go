@@ -13,10 +13,10 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/files/provider"
-	"fletch/internal/plan"
-	"fletch/internal/probe"
-	"fletch/internal/text/units"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/text/units"
+	"fletch/internal/driver/probe"
 )
 
 // The readers need a file, and a pipe may never end. So its beginning is copied to a spool, which is examined as a

@@ -14,9 +14,9 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/format/textio"
-	"fletch/internal/files/content"
-	"fletch/internal/plan"
-	"fletch/internal/probe"
+	"fletch/internal/base/files/content"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/probe"
 )
 
 const (

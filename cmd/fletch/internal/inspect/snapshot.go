@@ -10,9 +10,9 @@ import (
 
 	"fletch/format/delta"
 	"fletch/format/iceberg"
-	"fletch/internal/files/listing"
-	"fletch/internal/plan"
-	"fletch/internal/probe"
+	"fletch/internal/base/files/listing"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/probe"
 )
 
 // IsTable reports whether the input is a snapshot of a table, and not plain files.

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/objecttest"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/objecttest"
 )
 
 // inLake changes to a directory with the Delta Lake table orders and the Iceberg table customers.

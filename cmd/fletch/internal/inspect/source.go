@@ -8,8 +8,8 @@ import (
 	"strings"
 	"unicode"
 
-	"fletch/internal/probe"
-	"fletch/internal/text/units"
+	"fletch/internal/base/text/units"
+	"fletch/internal/driver/probe"
 )
 
 // Source is the Go code that reads an input.

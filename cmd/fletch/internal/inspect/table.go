@@ -13,8 +13,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"golang.org/x/text/width"
 
-	"fletch/internal/probe"
-	"fletch/internal/text/units"
+	"fletch/internal/base/text/units"
+	"fletch/internal/driver/probe"
 )
 
 const (

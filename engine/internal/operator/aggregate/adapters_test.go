@@ -5,7 +5,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/internal/operator/optest"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // KeyedFor returns the exchange that folds KVs of K and V to KVs of K and A. If V is None, its records are the keys.

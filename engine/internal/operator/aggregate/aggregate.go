@@ -8,9 +8,9 @@ import (
 	"fletch/engine/internal/hashtable"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/spill"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/layout"
-	"fletch/internal/data/mergesort"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/layout"
+	"fletch/internal/base/data/mergesort"
 )
 
 // Pull merges the accumulators of one partition and feeds their results to a stream, until that wants no more.

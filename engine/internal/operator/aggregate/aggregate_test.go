@@ -11,7 +11,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // aggregateAll aggregates records whose values are accumulators, and stops after the given number of keys.

@@ -7,8 +7,8 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
-	"fletch/internal/data/batch"
-	"fletch/internal/sys/machine"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/sys/machine"
 )
 
 // BenchmarkCombine sums values by key before the shuffle: with keys that do not repeat, with keys that come eight times, and with

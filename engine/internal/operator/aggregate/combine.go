@@ -7,9 +7,9 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/hashtable"
 	"fletch/engine/internal/operator/keyed"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/layout"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/layout"
+	"fletch/internal/base/plan"
 )
 
 // Combine returns the stream that folds records by key before the shuffle. It folds them in a table and writes the accumulators,

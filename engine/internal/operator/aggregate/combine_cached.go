@@ -2,8 +2,8 @@ package aggregate
 
 import (
 	"fletch/engine/exec"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/layout"
 )
 
 // takeCached folds n records if a cache spares hashing their keys: that of codes, or that of a large dictionary's entries.

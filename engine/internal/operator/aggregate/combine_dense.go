@@ -8,7 +8,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/keyed"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/layout"
 )
 
 // denseAccs takes the place of a combiner's table while its keys are integers in a limited range, as IDs often are. It

@@ -6,7 +6,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/hashtable"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // A combiner empties its table if the views in it may keep minWaste bytes in memory, and maxWaste times the table's own size. That happens

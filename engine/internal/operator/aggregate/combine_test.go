@@ -12,7 +12,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
 	"fletch/engine/internal/operator/sorting"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // combineAll runs records through a combiner and returns what it writes.

@@ -2,8 +2,8 @@ package aggregate
 
 import (
 	"fletch/engine/exec"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/rowhash"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/rowhash"
 )
 
 // reads returns the fields of a record that the exchange uses.

@@ -6,10 +6,10 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/hashtable"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/clone"
-	"fletch/internal/data/layout"
-	"fletch/internal/data/rowhash"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/clone"
+	"fletch/internal/base/data/layout"
+	"fletch/internal/base/data/rowhash"
 )
 
 // Fold says how values become an accumulator, and how accumulators are merged.

@@ -8,8 +8,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/hashtable"
 	"fletch/engine/internal/operator/keyed"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/layout"
 )
 
 // keyCodes remembers the places of keys in a combiner's table, if each field of the key has few values: integers in a small range, or strings

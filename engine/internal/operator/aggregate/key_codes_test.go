@@ -14,7 +14,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 	"fletch/test/seed"
 )
 

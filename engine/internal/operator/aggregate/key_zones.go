@@ -7,9 +7,9 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/hashtable"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/layout"
-	"fletch/internal/data/zone"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/layout"
+	"fletch/internal/base/data/zone"
 )
 
 // zoneField is where an aggregation keeps the zones of a key's times, which a normalised key lacks: after its

@@ -9,8 +9,8 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/hashtable"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/layout"
 )
 
 // If a TopN takes the results, the keys are not sorted. One pass finds those that it would keep, and only these are fed to it.

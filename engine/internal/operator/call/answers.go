@@ -7,7 +7,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/layout"
 )
 
 // outcome is what has become of one record of the input. The operators downstream of the calls get one at a time.

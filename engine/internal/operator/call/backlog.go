@@ -8,7 +8,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/spill"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // backlog is a queue of records that are all added before the first one is taken. What does not fit into the task's share goes to disk.

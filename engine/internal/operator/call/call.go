@@ -10,7 +10,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Operator describes one Call of a job. Its methods run the nodes of that Call.

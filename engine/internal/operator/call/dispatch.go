@@ -14,9 +14,9 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/coord/backoff"
-	"fletch/internal/coord/ratelimit"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/base/coord/ratelimit"
+	"fletch/internal/base/data/layout"
 )
 
 const (

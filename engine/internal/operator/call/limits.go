@@ -10,8 +10,8 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/internal/coord/backoff"
-	"fletch/internal/coord/ratelimit"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/base/coord/ratelimit"
 )
 
 // Limit is a rate limit of a Call. Its functions may be nil.

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"fletch/internal/coord/ratelimit"
+	"fletch/internal/base/coord/ratelimit"
 )
 
 const (

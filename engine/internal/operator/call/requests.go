@@ -13,8 +13,8 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/zone"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/zone"
 )
 
 // requestHead is the beginning of a record of RequestType.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"fletch/engine/exec"
-	"fletch/internal/coord/backoff"
+	"fletch/internal/base/coord/backoff"
 )
 
 // Error says how an error of a Call's function is handled.

@@ -15,8 +15,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/group"
 	"fletch/engine/internal/operator/keyed"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/gather"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/gather"
 )
 
 // savedHead is the beginning of a record of savedType.

@@ -7,7 +7,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/internal/operator/group"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // savedAnswers holds the saved results of one key, for the requests with that key. Those with a zoneSuffix follow in

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"fletch/internal/coord/ratelimit"
+	"fletch/internal/base/coord/ratelimit"
 )
 
 // sharedCalls is what the attempts at one stage of calls share within a process. All methods may be called from any goroutine.

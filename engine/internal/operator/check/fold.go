@@ -8,9 +8,9 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/aggregate"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/clone"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/clone"
+	"fletch/internal/base/data/layout"
 )
 
 // A task folds the values of a key that it has, and the results of several tasks are merged. So the result must not depend on how values

@@ -6,8 +6,8 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
-	"fletch/internal/data/batch"
-	"fletch/internal/sys/machine"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/sys/machine"
 )
 
 // BenchmarkGroup groups values by key after the shuffle.

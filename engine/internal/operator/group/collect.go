@@ -9,7 +9,7 @@ import (
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/spill"
-	"fletch/internal/data/mergesort"
+	"fletch/internal/base/data/mergesort"
 )
 
 // groupCollector collects the records of one input and returns them by key. It keeps them in a groupTable while the task's share

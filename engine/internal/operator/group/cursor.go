@@ -7,7 +7,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/hashtable"
 	"fletch/engine/internal/operator/held"
-	"fletch/internal/data/mergesort"
+	"fletch/internal/base/data/mergesort"
 )
 
 // groupCursor walks groups of records in the order of their keys. Its methods unwind the run if they fail.

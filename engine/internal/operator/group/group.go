@@ -6,7 +6,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/keyed"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/layout"
 )
 
 // Grouper makes what calls a function with a key and its values in each input. The function passes its results to a feed.

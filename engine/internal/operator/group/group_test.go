@@ -17,8 +17,8 @@ import (
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/optest"
 	"fletch/fault"
-	"fletch/internal/data/batch"
-	"fletch/internal/diag/faulttest"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/diag/faulttest"
 	_ "fletch/test/seed" // seeds rapid
 )
 

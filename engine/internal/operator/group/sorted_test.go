@@ -14,7 +14,7 @@ import (
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/optest"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // groupSortedAll is groupAll with values in the order of their lengths. It stops after the given number of groups.

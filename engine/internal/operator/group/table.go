@@ -11,10 +11,10 @@ import (
 	"fletch/engine/internal/hashtable"
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/keyed"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/data/layout"
-	"fletch/internal/data/mergesort"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/data/layout"
+	"fletch/internal/base/data/mergesort"
 )
 
 // groupTable holds records in memory, and knows which of them belong to each key. Its owner takes the memory.

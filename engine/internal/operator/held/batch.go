@@ -7,9 +7,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/internal/data/batch"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/data/mergesort"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/data/mergesort"
 )
 
 // heldBatch is a batch with the tails of its rows' sort keys: what follows their prefixes.

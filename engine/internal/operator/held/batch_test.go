@@ -10,7 +10,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // The garbage collector does not scan pooled records, so their batch must keep their strings, however deep these are.

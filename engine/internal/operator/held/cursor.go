@@ -4,7 +4,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/mergesort"
+	"fletch/internal/base/data/mergesort"
 )
 
 // NewCursor returns the cursor through which a merge reads records in memory. Fetch returns the next of them in the order

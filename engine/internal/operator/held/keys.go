@@ -6,9 +6,9 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/data/layout"
-	"fletch/internal/data/mergesort"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/data/layout"
+	"fletch/internal/base/data/mergesort"
 )
 
 // longTail is the length from which it pays to leave out tails. Rows whose prefixes differ early need none.

@@ -16,7 +16,7 @@ import (
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/optest"
 	"fletch/engine/internal/operator/sorting"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 	"fletch/test/seed"
 )
 

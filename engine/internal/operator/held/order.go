@@ -6,8 +6,8 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/layout"
 )
 
 // Order makes the sort keys of one task. The zero value is no order.

@@ -11,8 +11,8 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/mergesort"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/mergesort"
 	"fletch/test/seed"
 )
 

@@ -11,10 +11,10 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/bufpool"
-	"fletch/internal/data/layout"
-	"fletch/internal/data/mergesort"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/data/layout"
+	"fletch/internal/base/data/mergesort"
 )
 
 // Records holds batches. A batch is added in steps: Add, and then Keep and AddKeys for its rows in their order.

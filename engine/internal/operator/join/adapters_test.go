@@ -7,7 +7,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/optest"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // JoinOf is a join of KVs that has a function for each kind of result. These return false if they want no more.

@@ -6,8 +6,8 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
-	"fletch/internal/data/batch"
-	"fletch/internal/sys/machine"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/sys/machine"
 )
 
 // BenchmarkJoin joins records with keys that do not repeat, with keys that repeat on the left or on both sides, and with a few keys

@@ -11,7 +11,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
-	"fletch/internal/data/budget"
+	"fletch/internal/base/data/budget"
 )
 
 // TestCrewBuildsTable holds four attempts at each step until each has a part of it. In some cases one of them then fails, and the others

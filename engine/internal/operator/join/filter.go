@@ -7,7 +7,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/keyed"
-	"fletch/internal/diag/tally"
+	"fletch/internal/base/diag/tally"
 )
 
 // A filter that may pause judges itself after each trialRows records. Testing a key and gathering the records that pass costs up to a

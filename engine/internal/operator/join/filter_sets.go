@@ -7,8 +7,8 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/keyed"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/keyset"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/keyset"
 )
 
 // filterLog is the logarithm of the most bits of a set of keys: 4 MiB, in which 1.5 million keys let 5% of the others pass.

@@ -10,7 +10,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
-	"fletch/internal/data/budget"
+	"fletch/internal/base/data/budget"
 )
 
 // restricting is a source of items that leaves out all the rows that it may.

@@ -1,6 +1,6 @@
 package join
 
-import "fletch/internal/data/batch"
+import "fletch/internal/base/data/batch"
 
 // hashFilter tells that most absent keys are not in a hash table. It is a Bloom filter with both bits of a key in one
 // word (Putze, Sanders, Singler: Cache-, Hash- and Space-Efficient Bloom Filters, 2007). At one byte for each key, it

@@ -6,7 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // joinInput is one input of a join. Its first batches are in memory, as they came.

@@ -6,8 +6,8 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/keyed"
-	"fletch/internal/data/layout"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/layout"
+	"fletch/internal/base/plan"
 )
 
 // The inputs of a join.

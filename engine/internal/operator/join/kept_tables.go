@@ -4,7 +4,7 @@ import (
 	"sync"
 	"unique"
 
-	"fletch/internal/data/budget"
+	"fletch/internal/base/data/budget"
 )
 
 // idleRounds is for how many rounds a table stays without being used. Its task may have moved to another worker, or

@@ -15,7 +15,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/optest"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // item has a key of each kind. All follow from one number.

@@ -8,8 +8,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/spill"
-	"fletch/internal/data/batch"
-	"fletch/internal/diag/tally"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/diag/tally"
 )
 
 // Probe returns the stream that looks up the records of one input in the other input, which the stage reads as a side input. That must be

@@ -14,8 +14,8 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/budget"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/budget"
 )
 
 // lookupKinds are the joins that can look up the right input, and those that can look up the left one.

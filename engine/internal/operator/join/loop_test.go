@@ -8,7 +8,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
-	"fletch/internal/data/budget"
+	"fletch/internal/base/data/budget"
 	"fletch/test/seed"
 )
 

@@ -7,9 +7,9 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/optest"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/keyset"
-	"fletch/internal/diag/tally"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/keyset"
+	"fletch/internal/base/diag/tally"
 )
 
 // TestFilterPauses filters two clusters of records: the keys of the first are in the set but for one in eight, and those of the second are not.

@@ -6,8 +6,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/hashtable"
 	"fletch/engine/internal/operator/keyed"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/layout"
 )
 
 // prober joins records that stream with the table of the other input.

@@ -12,7 +12,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/optest"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // TestRankIndex compares with a search in the sorted keys, for ranges at the borders of int64 and of the index's words.

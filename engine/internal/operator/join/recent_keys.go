@@ -3,7 +3,7 @@ package join
 import (
 	"unsafe"
 
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // recentKeys is a direct-mapped cache of keys. Its size is fixed, so what it knows depends only on the keys that it has seen.

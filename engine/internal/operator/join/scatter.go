@@ -5,7 +5,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/keyed"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // Scatter returns the stream that writes one input of the join to its exchange. If the plan says so, it drops most records whose keys are

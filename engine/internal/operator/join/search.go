@@ -4,7 +4,7 @@ import (
 	"reflect"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/layout"
 )
 
 // find fills numbers and hits, and returns how many records have a match.

@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/budget"
+	"fletch/internal/base/data/budget"
 )
 
 // maxCrew limits how many attempts build one table together. On a cluster, each range of the side input costs a request to each worker.

@@ -13,8 +13,8 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/budget"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/budget"
 )
 
 // lookupTogether runs attempts that join at the same time and share their tables. It returns their errors, and checks the results

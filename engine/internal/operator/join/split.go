@@ -9,8 +9,8 @@ import (
 	"fletch/engine/internal/hashtable"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/spill"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/layout"
 )
 
 const (

@@ -9,9 +9,9 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/hashtable"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/keyset"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/keyset"
+	"fletch/internal/base/data/layout"
 )
 
 // joinTable is the build side of a join. The rows with one key are a group. Once it is made, several attempts may read it at a time.

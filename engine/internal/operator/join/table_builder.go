@@ -10,7 +10,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/hashtable"
 	"fletch/engine/internal/operator/keyed"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // crewRows is the number of rows from which it pays to wake a crew.

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"fletch/engine/exec"
-	"fletch/internal/diag/tally"
-	"fletch/internal/plan"
+	"fletch/internal/base/diag/tally"
+	"fletch/internal/base/plan"
 )
 
 // minTransferLog is the logarithm of the fewest bits of a transfer's set.

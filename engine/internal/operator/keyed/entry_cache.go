@@ -4,8 +4,8 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/layout"
 )
 
 // EntryCache remembers a number for each long string of the source's dictionary, such as its place in a table, so that it is hashed and compared

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/batch"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/plan"
 )
 
 // Frequent finds a key that many of an exchange's records have, from a sample of one record in each vector. It counts keys as Metwally, Agrawal and

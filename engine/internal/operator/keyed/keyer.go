@@ -4,7 +4,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // Keyer normalises the keys of a Side for one goroutine.

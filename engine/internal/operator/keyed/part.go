@@ -6,8 +6,8 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/keyset"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/keyset"
 )
 
 // Part is a signed integer or a string in a key. Equal keys have equal parts.

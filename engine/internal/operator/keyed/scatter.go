@@ -4,7 +4,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // Scatter returns the stream that sends records to the partitions of their keys' hashes, without combining them.

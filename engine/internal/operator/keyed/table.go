@@ -6,7 +6,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/hashtable"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // AwaitReserve waits until a table has room for keys. The next call of Reserve returns true.

@@ -7,8 +7,8 @@ import (
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/operator/join"
 	"fletch/engine/internal/operator/keyed"
-	"fletch/internal/data/batch"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/plan"
 )
 
 // chain is a query with an order of its joins.

@@ -10,7 +10,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/field"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Query is the inputs and conditions of a join. It does not change while the job runs.

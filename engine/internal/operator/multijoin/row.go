@@ -9,7 +9,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/field"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/layout"
 )
 
 // row is the type of the records that some joined inputs make.

@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/layout"
 	_ "fletch/test/seed"
 )
 

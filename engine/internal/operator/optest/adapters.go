@@ -7,7 +7,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/keyed"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // Operators take records by their addresses. These adapters let tests use Go types, as package engine does for jobs.

@@ -10,7 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // Keys makes the keys of a type for these tests, each from a number.

@@ -10,7 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // ErrInjected is the error of a MemorySpill that fails.

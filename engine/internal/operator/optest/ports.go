@@ -3,7 +3,7 @@ package optest
 import (
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // Collecting is a port that keeps rows as the next stage would get them.

@@ -9,8 +9,8 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/data/batch"
-	"fletch/internal/diag/faulttest"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/diag/faulttest"
 )
 
 // CheckSpills checks a keyed operator whose records do not fit into a share of the given size, while its spill fails in several ways. Run

@@ -9,7 +9,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/hashtable"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // CheckWork counts the work of operators that hold data, for the shapes of input that make bench RUN=sweep times. An operator whose work

@@ -10,7 +10,7 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/engine/exec"
-	"fletch/internal/sys/subprocess"
+	"fletch/internal/base/sys/subprocess"
 )
 
 const (

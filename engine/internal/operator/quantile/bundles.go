@@ -8,8 +8,8 @@ import (
 	"fletch/engine/internal/operator/aggregate"
 	"fletch/engine/internal/operator/group"
 	"fletch/engine/internal/operator/keyed"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/layout"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/layout"
 )
 
 // Bundle holds values of one key on their way to its quantiles, so that the key does not cross the shuffle with each of them. The values are

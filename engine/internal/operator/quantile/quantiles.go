@@ -10,7 +10,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/group"
 	"fletch/engine/internal/operator/spill"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // quantiles computes exact quantiles of groups of floats. It selects them in memory if the task's share has room for a group, and otherwise

@@ -15,7 +15,7 @@ import (
 	"fletch/engine/internal/operator/group"
 	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/internal/operator/optest"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 	_ "fletch/test/seed" // seeds rapid
 )
 

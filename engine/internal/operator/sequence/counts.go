@@ -7,7 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/gather"
+	"fletch/internal/base/data/gather"
 )
 
 // Count is what some tasks have written to one partition.

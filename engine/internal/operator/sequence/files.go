@@ -4,7 +4,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // Files cuts a sequence into the files of a sink, as its location asks.

@@ -11,8 +11,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/decimal"
-	"fletch/internal/plan/where"
+	"fletch/internal/base/data/decimal"
+	"fletch/internal/base/plan/where"
 )
 
 // cutoff is a value of the first field of an order that n records reach. No record beyond it is among the first n, so a source may skip it.

@@ -7,7 +7,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // TestSharedCutoff has tasks that reach three records only together. A second attempt adds none.

@@ -13,8 +13,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/spill"
 	"fletch/fault"
-	"fletch/internal/data/batch"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/plan"
 )
 
 // GroupByDirectory groups the rows of a partitioned write (sink.By). The first column of each batch from src is the name of the row's output

@@ -9,7 +9,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/held"
-	"fletch/internal/data/mergesort"
+	"fletch/internal/base/data/mergesort"
 )
 
 // Bound is where a partition begins: at the first record that is not less than it.

@@ -6,8 +6,8 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/batch"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/plan"
 )
 
 // A range exchange sends records to partitions by bounds: all records of a partition come before those of the next one. The

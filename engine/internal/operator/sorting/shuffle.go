@@ -8,8 +8,8 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/zone"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/zone"
 )
 
 // HashKey returns the key that puts records into a pseudorandom order: XXH3-128 of the record as a key. Users rely on a seed giving the same

@@ -6,7 +6,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/spill"
-	"fletch/internal/data/mergesort"
+	"fletch/internal/base/data/mergesort"
 )
 
 // Sort feeds the records of src to a stream in the order of their keys. Records with equal keys keep the order of the input. They are

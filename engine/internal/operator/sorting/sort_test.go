@@ -20,8 +20,8 @@ import (
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/optest"
 	"fletch/fault"
-	"fletch/internal/data/batch"
-	"fletch/internal/diag/faulttest"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/diag/faulttest"
 )
 
 type word struct {

@@ -10,9 +10,9 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/held"
 	"fletch/engine/internal/operator/spill"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/layout"
-	"fletch/internal/data/mergesort"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/layout"
+	"fletch/internal/base/data/mergesort"
 )
 
 // sorter sorts the rows of batches. It keeps the batches as they come and sorts only the numbers of their rows: in chunks, each

@@ -13,7 +13,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/optest"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 func topOf(n int, key exec.SortKey) *exec.Top { return &exec.Top{N: n, Keys: []exec.SortKey{key}} }

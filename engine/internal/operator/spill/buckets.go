@@ -6,8 +6,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/gather"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/gather"
 )
 
 // Buckets holds batches whose rows have each been assigned to a numbered bucket, and returns the rows of one bucket at a time. Rows

@@ -7,7 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 // List is the part of runs that works on whole runs.

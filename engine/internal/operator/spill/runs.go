@@ -6,7 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
-	"fletch/internal/data/mergesort"
+	"fletch/internal/base/data/mergesort"
 )
 
 // RunBatchBytes is the size of the batches of a run. They are small, as a merge holds some batches of each run.

@@ -8,7 +8,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/plan"
+	"fletch/internal/base/plan"
 )
 
 // settle returns the final replies to a batch whose records crashed programs before the pool's first answer. It unwinds the run if the program

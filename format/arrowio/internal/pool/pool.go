@@ -12,8 +12,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/coro"
-	"fletch/internal/data/budget"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/budget"
+	"fletch/internal/base/plan"
 )
 
 var errClosed = errors.New("the pool is closed")

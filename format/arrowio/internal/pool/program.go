@@ -15,7 +15,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/fault"
-	"fletch/internal/sys/subprocess"
+	"fletch/internal/base/sys/subprocess"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/format/internal/arrowconv"
-	"fletch/internal/data/batch"
-	"fletch/internal/data/gather"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/gather"
 )
 
 // maxUnproven is on how many records a program may crash before the pool's first answer. It is then taken to be broken.

@@ -24,8 +24,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/format/internal/arrowconv"
 	"fletch/format/internal/form"
-	"fletch/internal/data/budget"
-	"fletch/internal/plan"
+	"fletch/internal/base/data/budget"
+	"fletch/internal/base/plan"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/data/batch"
+	"fletch/internal/base/data/batch"
 )
 
 const (

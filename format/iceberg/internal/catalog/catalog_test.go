@@ -17,8 +17,8 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/fault"
-	"fletch/internal/auth/catalogcreds"
-	"fletch/internal/diag/faulttest"
+	"fletch/internal/base/auth/catalogcreds"
+	"fletch/internal/base/diag/faulttest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

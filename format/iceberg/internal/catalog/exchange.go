@@ -13,10 +13,10 @@ import (
 	"strings"
 
 	"fletch/fault"
-	"fletch/internal/auth/catalogcreds"
-	"fletch/internal/auth/mask"
-	"fletch/internal/files/object/retry"
-	"fletch/internal/files/object/transport"
+	"fletch/internal/base/auth/catalogcreds"
+	"fletch/internal/base/auth/mask"
+	"fletch/internal/base/files/object/retry"
+	"fletch/internal/base/files/object/transport"
 )
 
 const (

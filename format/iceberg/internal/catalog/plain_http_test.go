@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/auth/catalogcreds"
+	"fletch/internal/base/auth/catalogcreds"
 )
 
 // anyHost answers for all hosts without a network, and records the requests.

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/auth/catalogcreds"
-	"fletch/internal/files/fileref"
+	"fletch/internal/base/auth/catalogcreds"
+	"fletch/internal/base/files/fileref"
 )
 
 // maxEndpointBytes limits what a catalog can add to each file of a plan.

@@ -15,8 +15,8 @@ import (
 	"strings"
 
 	"fletch/fault"
-	"fletch/internal/auth/catalogcreds"
-	"fletch/internal/files/fileref"
+	"fletch/internal/base/auth/catalogcreds"
+	"fletch/internal/base/files/fileref"
 )
 
 // Table is the name of a table in a catalog. It is safe for concurrent use.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"fletch/fault"
-	"fletch/internal/files/object/transport"
+	"fletch/internal/base/files/object/transport"
 )
 
 // Identifier is the protocol's TableIdentifier.

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"fletch/format/internal/input"
-	"fletch/internal/data/budget"
+	"fletch/internal/base/data/budget"
 )
 
 // Memory grants up to Limit bytes.

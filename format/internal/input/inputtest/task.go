@@ -7,7 +7,7 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/engine/exec"
-	"fletch/internal/data/budget"
+	"fletch/internal/base/data/budget"
 )
 
 // InTask runs f like an attempt: on a coroutine, with I/O goroutines.

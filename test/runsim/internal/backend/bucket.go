@@ -5,8 +5,8 @@ import (
 	"io"
 	"strings"
 
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/objecttest"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/objecttest"
 )
 
 // Bucket is a bucket of an object store. It implements Volume.

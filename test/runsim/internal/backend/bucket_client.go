@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/internal/files/object"
-	"fletch/internal/files/object/objecttest"
-	"fletch/internal/files/object/retry"
+	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/object/objecttest"
+	"fletch/internal/base/files/object/retry"
 	"fletch/test/runsim/internal/sched"
 )
 

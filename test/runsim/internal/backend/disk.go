@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"fletch/internal/sys/vfs"
-	"fletch/internal/sys/vfs/memfs"
+	"fletch/internal/base/sys/vfs"
+	"fletch/internal/base/sys/vfs/memfs"
 	"fletch/test/runsim/internal/sched"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"fletch/internal/sys/vfs"
-	"fletch/internal/sys/vfs/memfs"
+	"fletch/internal/base/sys/vfs"
+	"fletch/internal/base/sys/vfs/memfs"
 )
 
 // Identity is what a process learns about itself from /proc.

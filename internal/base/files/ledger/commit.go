@@ -1,0 +1,298 @@
+package ledger
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+
+	"fletch/fault"
+	"fletch/internal/base/files/consumed"
+	"fletch/internal/base/files/manifest"
+	"fletch/internal/base/plan"
+)
+
+// Proposal is an entry before its commit, without its number, inputs and files.
+type Proposal struct {
+	Entry
+	// Seen is the number of the latest entry when the try decided what to do.
+	Seen int64 `json:"seen"`
+	// Retry says that the run's first try was before that.
+	Retry bool `json:"retry,omitempty"`
+	// Apart names the jobs that make other rows from the same files.
+	Apart []string `json:"apart,omitempty"`
+}
+
+// Encode returns the value of plan.Update.Entry.
+func (p Proposal) Encode() string {
+	text, err := json.Marshal(p)
+	if err != nil {
+		panic(err) // strings and numbers always encode
+	}
+	return string(text)
+}
+
+// Commit computes the state of an output after a commit. The publisher calls Begin, applies Index, adds its parts to
+// Manifest, calls Finish, stores the pages, and then the manifest. The output must not have changed by then.
+type Commit struct {
+	Manifest manifest.Manifest
+	Index    *consumed.Change // nil if the index stays as it is
+	// Run is zero if the commit adds no entry. If it has a removal, the publisher makes that too.
+	Run plan.RunCommit
+
+	ledger   *Ledger   // that the commit continues
+	proposal *Proposal // nil if it adds no entry
+	isCopy   bool
+}
+
+// Begin begins a commit, after which the ledger must not be used. The error wraps manifest.ErrDuplicate or
+// manifest.ErrConflict if the output does not accept it. original has the ledger of loc.CopyOf.
+func (l *Ledger) Begin(ctx context.Context, loc plan.Location, original Store) (_ *Commit, err error) {
+	c := &Commit{ledger: l, isCopy: loc.CopyOf != ""}
+	if c.Manifest, c.Index, err = consumed.Next(l.Manifest, loc); err != nil {
+		return nil, err
+	}
+	if c.proposal, err = proposalIn(loc); err != nil {
+		return nil, err
+	}
+	switch {
+	case c.isCopy:
+		c.ledger, err = Open(loc.CopyOf, consumed.Output{Manifest: c.Manifest}, original)
+		return c, err
+	case c.proposal == nil:
+		return c, nil
+	}
+	if err := l.admit(ctx, c.proposal, loc.Mode == plan.Append); err != nil {
+		return nil, err
+	}
+	c.Run = plan.RunCommit{Job: c.proposal.Job, Run: c.proposal.ID()}
+	redone, err := c.admitRepair(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if loc.Mode != plan.Append { // readers of the directory need to know which parts a redo replaces
+		l.head = head{Format: format, Number: l.head.Number, Jobs: map[string]job{}, Entries: redone}
+	}
+	if slices.ContainsFunc(loc.Update.Roots, isOfFiles) {
+		l.addReader(c.proposal)
+	}
+	c.indexContents()
+	return c, nil
+}
+
+func proposalIn(loc plan.Location) (p *Proposal, err error) {
+	if loc.Update == nil || loc.Update.Entry == "" {
+		return nil, nil
+	}
+	p = new(Proposal)
+	if err = json.Unmarshal([]byte(loc.Update.Entry), p); err == nil {
+		p.Inputs, err = DecodeInputs([]byte(loc.Inputs))
+	}
+	if err != nil {
+		return nil, fault.Permanentf("the job's entry for the ledger is invalid: run the job again: %w", err)
+	}
+	p.Replaces, p.Supersedes, p.Advances = loc.Update.Replaces, loc.Update.Supersedes, loc.Update.Positions
+	p.Unlisted = loc.Inputs == ""
+	return p, nil
+}
+
+// admit returns an error if the ledger has gained an entry that would have changed the try's decision.
+func (l *Ledger) admit(ctx context.Context, p *Proposal, keepsPositions bool) error {
+	var rival *Entry
+	err := l.each(ctx, p.Seen, func(e *Entry) bool {
+		repeats := p.Kind == Full && p.isNamesake(e.Label()) && p.Repeats(e.Run)
+		overtakes := p.Replaces && e.Replaces && e.Submitted > p.Submitted
+		mayOverlap := e.Kind != p.Kind && e.Kind != Copy
+		erases := p.Replaces && keepsPositions && e.Kind == Incremental && e.Rows > 0
+		doubles := p.Kind == Incremental && e.Kind == Full && e.overwrites() && p.consumesInputOf(e)
+		repairs := e.Repair != "" || p.Repair != ""
+		outdatesRepair := p.Repair != "" && (p.Replaces || e.overwrites())
+		if erases || doubles || outdatesRepair || e.Job == p.Job && (repeats || overtakes || mayOverlap || repairs) {
+			rival = e
+		}
+		return rival == nil
+	})
+	if rival != nil {
+		return fault.Permanentf("%w since this one began (%v), so this one has published nothing: run it again",
+			manifest.ErrConflict, rival.Run)
+	}
+	return err
+}
+
+func (p *Proposal) consumesInputOf(load *Entry) bool {
+	loaded := map[string]bool{}
+	for _, in := range load.Inputs {
+		loaded[in.Name] = true
+	}
+	return slices.ContainsFunc(p.Inputs, func(in Input) bool { return in.Use == Consumed && loaded[in.Name] }) ||
+		slices.ContainsFunc(p.Advances, func(a plan.Advance) bool { return a.From != a.To && loaded[a.Source] })
+}
+
+// indexContents lets later runs find out from the index whether the content of a file was ever consumed.
+func (c *Commit) indexContents() {
+	if c.Index == nil {
+		return
+	}
+	h := &c.ledger.head
+	if !c.Index.Extends && c.ledger.Manifest.Consumed != nil {
+		h.Lost = h.Number + 1
+	}
+	h.Index, h.Opaque = c.proposal.Commit, h.Opaque || c.proposal.Unlisted
+	for _, in := range c.proposal.Inputs {
+		if in.Head != "" {
+			c.Index.Entries = append(c.Index.Entries, contentMark(in))
+		}
+		h.Opaque = h.Opaque || in.Use == Adopted && in.Head == ""
+	}
+}
+
+// Overtaken returns the partitions that later runs of the job have replaced.
+func (c *Commit) Overtaken(ctx context.Context) (map[string]bool, error) {
+	p := c.proposal
+	if p == nil || c.ledger.head.Jobs[p.Job].Submitted <= p.Submitted {
+		return nil, nil
+	}
+	partitions, after := map[string]bool{}, p.Seen
+	if p.Retry || p.Repair != "" {
+		after = 0
+	}
+	err := c.ledger.each(ctx, after, func(e *Entry) bool {
+		isRedone := p.Repair != "" && e.ID() == p.ID() // a run that was repeated after a restore has a later time
+		for _, f := range e.Files {
+			if e.Job == p.Job && e.Submitted > p.Submitted && f.Replaces != "" && !isRedone {
+				partitions[f.Replaces] = true
+			}
+		}
+		return true
+	})
+	if c.Run.Removal != nil { // the run has these, whatever the clocks say
+		for _, f := range c.Run.Removal.Files {
+			delete(partitions, f.Replaces)
+		}
+	}
+	return partitions, err
+}
+
+// Finish adds the entry to Manifest, and returns the pages that the output needs besides those that it has.
+func (c *Commit) Finish(ctx context.Context, files []plan.Written, rows int64) (pages []Page, err error) {
+	if c.proposal != nil {
+		e := c.proposal.Entry
+		e.Files, e.Rows = files, rows
+		c.ledger.add(e)
+		c.countIndex()
+		if pages, err = c.ledger.flush(ctx); err != nil {
+			return nil, err
+		}
+		if err := c.ledger.head.encode(&c.Manifest.State); err != nil {
+			return nil, err
+		}
+	}
+	if !c.isCopy {
+		return pages, nil
+	}
+	inherited := c.ledger.head.pages
+	for _, id := range inherited[:len(inherited)-len(pages)] {
+		if content, err := c.ledger.page(ctx, id); err != nil {
+			return nil, err
+		} else if content != nil {
+			pages = append(pages, Page{id, content})
+		}
+	}
+	return pages, nil
+}
+
+// countIndex keeps track of how many files of the index no entry names.
+func (c *Commit) countIndex() {
+	h, index := &c.ledger.head, c.Manifest.Consumed
+	if c.Index == nil || index == nil {
+		return
+	}
+	if !c.Index.Extends {
+		h.IndexRows, h.Unnamed = 0, 0
+	}
+	if c.proposal.Unlisted {
+		h.Unnamed += index.Rows - h.IndexRows
+	} else if c.proposal.Repair == plan.Rebuild {
+		h.Unnamed = 0
+	}
+	h.IndexRows = index.Rows
+}
+
+// SetQuarantine records the lines that the commit adds to a directory's quarantine. Call it before FinishParts.
+func (c *Commit) SetQuarantine(added []plan.Part) {
+	if q := manifest.New("", nil, nil, added).Quarantine; q != nil && c.proposal != nil {
+		c.proposal.Quarantine = plan.Quarantined{Rows: q.Rows, Bytes: q.Bytes, CRC32C: q.Sum()}
+	}
+}
+
+// FinishParts is Finish for a directory, to which the commit adds the parts of a manifest.
+func (c *Commit) FinishParts(ctx context.Context, added manifest.Manifest) ([]Page, error) {
+	files := make([]plan.Written, len(added.Parts))
+	for i, p := range added.Parts {
+		files[i] = plan.Written{Name: p.Name, Rows: p.Rows}
+	}
+	return c.Finish(ctx, files, added.Rows)
+}
+
+// replacedPages is how many pages of replaced rows a table keeps, in case it is restored.
+const replacedPages = 8
+
+func (l *Ledger) add(e Entry) {
+	h := &l.head
+	h.Number++
+	e.Number, h.Entries = h.Number, slices.Clip(h.Entries)
+	j := h.Jobs[e.Job]
+	if e.Repair != plan.Redo { // a redo does not look at what has happened to other runs
+		j.Restored = 0
+	}
+	switch {
+	case e.Kind == Full:
+		h.Loaded = e.Number
+	case e.Kind == Incremental && e.Repair != plan.Redo:
+		j.Advanced, j.Began, j.Args = e.Number, e.Submitted, e.Args
+	}
+	if e.Repair != "" {
+		h.Repaired = e.Commit
+	}
+	if e.Replaces {
+		h.Rows = 0
+	}
+	if e.Replaces && len(l.Manifest.Roots) == 0 {
+		h.pages = h.pages[max(len(h.pages)-replacedPages, 0):]
+	}
+	h.Jobs[e.Job], h.Entries = j, append(h.Entries, e)
+	h.summarize(&e)
+	h.noteSkips(&e)
+}
+
+// HeadItems is how many entries, inputs and files the head holds. Only tests change it.
+var HeadItems = 64
+
+// flush moves the entries of the head to a page, if there are enough. It returns that page.
+func (l *Ledger) flush(ctx context.Context) ([]Page, error) {
+	h, items := &l.head, 0
+	for i := range h.Entries {
+		items += 1 + len(h.Entries[i].Inputs) + len(h.Entries[i].Files)
+	}
+	if items <= HeadItems {
+		return nil, nil
+	}
+	content, err := pack(h.Entries)
+	if err != nil {
+		return nil, err
+	}
+	if len(content) > MaxPageBytes {
+		return nil, fault.Permanentf("the run has too many files for the ledger: read fewer at once (--max-new-files)")
+	}
+	if last := len(h.pages) - 1; h.OpenPage && last >= 0 && len(content) < fullPageBytes {
+		before, err := l.page(ctx, h.pages[last])
+		if err != nil {
+			return nil, err
+		}
+		if before != nil {
+			h.pages, content = h.pages[:last], slices.Concat(before, content)
+		}
+	}
+	page := newPage(h.Number, content)
+	h.pages, h.OpenPage, h.Entries = append(slices.Clip(h.pages), page.ID), len(content) < fullPageBytes, nil
+	return []Page{page}, nil
+}

@@ -1,0 +1,155 @@
+package ledger
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"fletch/internal/base/plan"
+)
+
+// Entry describes one commit to an output.
+type Entry struct {
+	Number int64  `json:"number"` // from 1 on
+	Commit string `json:"commit"` // the ID under which it was staged
+	Run
+	Kind Kind `json:"kind"`
+	// Replaces says that it has removed all earlier rows.
+	Replaces bool `json:"replaces,omitempty"`
+	// Rewrites says that the run has read the table whose rows it replaces, so these may still be there.
+	Rewrites bool `json:"rewrites,omitempty"`
+	// Supersedes is that of plan.Update.
+	Supersedes []string `json:"supersedes,omitempty"`
+
+	// Repair says that the commit was one, at the time Repaired. A redo has removed the rows of the commits in Redoes.
+	Repair      plan.Repair `json:"repair,omitempty"`
+	Repaired    int64       `json:"repaired,omitempty"`
+	Redoes      []string    `json:"redoes,omitempty"`
+	RemovedRows int64       `json:"removed_rows,omitempty"`
+
+	// Position names the position that has consumed the inputs. That of the output's first job has the empty name.
+	Position string         `json:"position,omitempty"`
+	Advances []plan.Advance `json:"advances,omitempty"` // of tables and connectors
+	Inputs   []Input        `json:"inputs,omitempty"`
+	// Ranges is what the run has read of tables and connectors, whereas a position may skip rows, or stay as it is.
+	Ranges []plan.Advance `json:"ranges,omitempty"`
+	// Revisions has exec.TableListing.Applied of a redo.
+	Revisions []string `json:"revisions,omitempty"`
+	// Origins is a sample of what its inputs were computed from, if they are parts of other outputs.
+	Origins []string `json:"origins,omitempty"`
+	// Skips is what the output lacks after an incremental commit, although the job's position has passed it.
+	Skips Skips `json:"skips,omitempty"`
+	// Unlisted says that the inputs are missing, because a cluster had no room for them.
+	Unlisted bool `json:"unlisted,omitempty"`
+
+	Files      []plan.Written   `json:"files,omitempty"`
+	Rows       int64            `json:"rows"`
+	Quarantine plan.Quarantined `json:"quarantine,omitzero"`
+}
+
+// Skips has the abandoned runs whose input a position has passed: by ID, when each was abandoned.
+type Skips map[string]int64
+
+// Has reports whether the run with an ID is among them.
+func (s Skips) Has(id string) bool {
+	_, has := s[id]
+	return has
+}
+
+func (e *Entry) overwrites() bool { return e.Replaces || e.ReplacesPartitions() }
+
+// ReplacesPartitions reports whether it has removed the earlier rows of some partitions.
+func (e *Entry) ReplacesPartitions() bool {
+	return slices.ContainsFunc(e.Files, func(f plan.Written) bool { return f.Replaces != "" })
+}
+
+// Range returns what an entry has read of a source. A full load has read a table up to a snapshot.
+func (e *Entry) Range(source string) (_ plan.Advance, known bool) {
+	if i := slices.IndexFunc(e.Ranges, func(a plan.Advance) bool { return a.Source == source }); i >= 0 {
+		return e.Ranges[i], true
+	}
+	i := slices.IndexFunc(e.Inputs, func(in Input) bool { return in.Name == source })
+	if i < 0 || e.Kind != Full {
+		return plan.Advance{Source: source}, false
+	}
+	return plan.Advance{Source: source, To: e.Inputs[i].Version}, true
+}
+
+// Kind says how a run reads its input.
+type Kind string
+
+// The kinds.
+const (
+	Incremental Kind = "incremental" // it has a position
+	Full        Kind = "full"
+	Copy        Kind = "copy" // it rewrites the rows of an output
+)
+
+// Run identifies a run, and says what its command was.
+type Run struct {
+	Job       string `json:"job"`
+	Name      string `json:"run,omitempty"`
+	Args      string `json:"args,omitempty"`      // as in plan.Graph
+	Submitted int64  `json:"submitted,omitempty"` // likewise, of the first try
+	// Sources is a hash of the names of its sources. Outputs has one for each output.
+	Sources string   `json:"sources,omitempty"`
+	Outputs []string `json:"outputs,omitempty"`
+}
+
+// OutputKey returns what Run.Outputs has for the key of a sink in the record.
+func OutputKey(key string) string { return fmt.Sprintf("%.6x", sha256.Sum256([]byte(key))) }
+
+// ID returns the value of --id that means the run: its name, or else its time.
+func (r Run) ID() string {
+	if r.Name != "" {
+		return r.Name
+	}
+	return time.Unix(0, r.Submitted).UTC().Format("20060102T150405.000000Z")
+}
+
+// argsDigits is how much of the hash of the arguments a label has.
+const argsDigits = 16
+
+// Label returns what manifest.State.Runs has of a run, such as nightly/2026-05-01/5d1a7c03e1d30788. It is empty if the
+// run has no name.
+func (r Run) Label() string {
+	if r.Name == "" {
+		return ""
+	}
+	return fmt.Sprintf("%s/%s/%*.*s", url.PathEscape(r.Job), r.Name, argsDigits, argsDigits, r.Args)
+}
+
+// OwnsLabel reports whether a label is that of a run of the same job.
+func (r Run) OwnsLabel(label string) bool { return strings.HasPrefix(label, url.PathEscape(r.Job)+"/") }
+
+// isNamesake reports whether a label has the run's job and name, but other arguments.
+func (r Run) isNamesake(label string) bool {
+	own := r.Label()
+	name := len(own) - argsDigits
+	return own != "" && label != own && len(label) == len(own) && label[:name] == own[:name]
+}
+
+// Repeats reports whether a run is an earlier one of its name again, although its arguments differ. Names are scoped by
+// outputs, so runs that share only some of these may be different ones, such as one for each customer.
+func (r Run) Repeats(earlier Run) bool {
+	return slices.Equal(r.Outputs, earlier.Outputs) || r.Sources == earlier.Sources && Nested(r.Outputs, earlier.Outputs)
+}
+
+// Nested reports whether one set of outputs contains the other.
+func Nested(a, b []string) bool {
+	if len(a) > len(b) {
+		a, b = b, a
+	}
+	return !slices.ContainsFunc(a, func(output string) bool { return !slices.Contains(b, output) })
+}
+
+// String names a run for people.
+func (r Run) String() string {
+	if r.Name == "" {
+		return "an unnamed run of job " + r.Job
+	}
+	return "run " + r.Name + " of job " + r.Job
+}

@@ -1,0 +1,160 @@
+package ledger
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"fletch/internal/base/files/consumed"
+	"fletch/internal/base/files/manifest"
+	"fletch/internal/base/plan"
+)
+
+// restore makes the ledger follow a restore of its table. The result is stored by the next commit. Until then, each
+// reader computes the same.
+func (l *Ledger) restore(ctx context.Context, audit plan.Audit) error {
+	if len(audit.Undone)+len(audit.Revived) == 0 {
+		return nil
+	}
+	var entries []*Entry // the latest first
+	err := l.eachStored(ctx, 0, func(e *Entry) bool {
+		entries = append(entries, e)
+		return true
+	})
+	if err != nil {
+		return err
+	}
+	l.Manifest.Positions = copyOf(l.Manifest.Positions)
+	change := consumed.Change{Extends: true, Removes: map[consumed.Key]bool{}}
+	undone, revived := among(entries, audit.Undone), among(entries, audit.Revived)
+	for _, e := range undone {
+		l.undo(e)
+	}
+	for _, e := range slices.Backward(revived) {
+		l.revive(e)
+	}
+	for _, e := range slices.Concat(undone, revived) {
+		for _, in := range e.Inputs {
+			if givenUp := in.Use == Adopted && in.Was == ""; in.Use != Loaded && !givenUp {
+				change.Removes[e.indexed(in).Key()] = true
+			}
+		}
+	}
+	// No entry can put back the files that a rebuild has taken over, if only the index had them.
+	isUnknown := func(e *Entry) bool { return e.Unlisted || e.Repair == plan.Rebuild && l.head.Opaque }
+	if len(undone) < len(audit.Undone) || slices.ContainsFunc(undone, isUnknown) {
+		l.head.Ahead = l.head.Number + 1
+	}
+	entries = slices.DeleteFunc(entries, func(e *Entry) bool { return l.head.Undone[e.Commit] })
+	l.keepLabels(entries, undone)
+	l.replay(entries, &change)
+	return cmp.Or(l.rewriteIndex(&change), l.head.encode(&l.Manifest.State))
+}
+
+func among(entries []*Entry, commits []string) []*Entry {
+	return slices.DeleteFunc(slices.Clone(entries), func(e *Entry) bool { return !slices.Contains(commits, e.Commit) })
+}
+
+func (e *Entry) indexed(in Input) consumed.Entry {
+	return consumed.SpaceOf(e.Position).Translate(in.Entry())
+}
+
+func (l *Ledger) undo(e *Entry) {
+	s, j := &l.Manifest.State, l.head.Jobs[e.Job]
+	j.Restored = min(cmp.Or(j.Restored, e.Number), e.Number)
+	j.Repairs ^= e.Repaired
+	l.head.Jobs[e.Job], l.head.Undone[e.Commit] = j, true
+	s.Commits = slices.DeleteFunc(s.Commits, func(id string) bool { return id == e.Commit })
+	s.Runs = slices.DeleteFunc(s.Runs, func(label string) bool {
+		return label == e.Label() || slices.Contains(e.Supersedes, label)
+	})
+	for _, a := range e.Advances {
+		l.move(e.Job, a.Source, a.From)
+	}
+}
+
+// keepLabels puts back the labels of runs of which only a repair is undone.
+func (l *Ledger) keepLabels(remaining, undone []*Entry) {
+	s := &l.Manifest.State
+	for _, e := range remaining {
+		isRepair := func(u *Entry) bool {
+			return u.Repair != "" && (u.Label() == e.Label() || slices.Contains(u.Supersedes, e.Label()))
+		}
+		if slices.ContainsFunc(undone, isRepair) && !slices.Contains(s.Runs, e.Label()) {
+			s.Runs = append(s.Runs, e.Label())
+		}
+	}
+}
+
+func (l *Ledger) revive(e *Entry) {
+	s := &l.Manifest.State
+	delete(l.head.Undone, e.Commit)
+	if s.Commits = append(s.Commits, e.Commit); e.Name != "" {
+		s.Runs = append(append(s.Runs, e.Supersedes...), e.Label())
+	}
+	for _, a := range e.Advances {
+		l.move(e.Job, a.Source, a.To)
+	}
+}
+
+// move sets or removes the position of a source. The entry may have renamed that, so its root follows.
+func (l *Ledger) move(job, source, to string) {
+	s, root := &l.Manifest.State, plan.Root{Job: job, Path: plan.ConnectorRoot + source}
+	s.Roots = slices.DeleteFunc(s.Roots, func(r plan.Root) bool { return r == root })
+	if s.Positions[source] = to; to == "" {
+		delete(s.Positions, source)
+	} else if !strings.HasPrefix(source, manifest.MarkPrefix) {
+		s.Roots = append(s.Roots, root)
+	}
+}
+
+// replay computes the summary from the entries that count, the latest first, and puts back the keys that these have.
+func (l *Ledger) replay(entries []*Entry, change *consumed.Change) {
+	h, s := &l.head, &l.Manifest.State
+	h.Rows, h.Replacer, h.ReplacerSubmitted, s.Replacer = 0, "", 0, ""
+	for name, j := range h.Jobs {
+		j.Latest, j.Submitted, j.Advanced, j.Skips = "", 0, 0, nil
+		h.Jobs[name] = j
+	}
+	for _, e := range slices.Backward(entries) {
+		h.noteSkips(e)
+	}
+	for _, e := range entries {
+		if j := h.Jobs[e.Job]; e.Kind == Incremental && e.Repair != plan.Redo {
+			j.Advanced = max(j.Advanced, e.Number)
+			h.Jobs[e.Job] = j
+		}
+		if s.Replacer == "" {
+			h.summarize(e)
+		}
+		if s.Replacer == "" && e.Replaces {
+			s.Replacer = e.Label()
+		}
+		for _, in := range e.Inputs {
+			if entry := e.indexed(in); in.Use != Loaded && change.Removes[entry.Key()] {
+				delete(change.Removes, entry.Key())
+				change.Entries = append(change.Entries, entry)
+			}
+		}
+	}
+}
+
+func (l *Ledger) rewriteIndex(change *consumed.Change) error {
+	m := l.Manifest
+	if m.Consumed == nil {
+		return nil
+	}
+	var index bytes.Buffer
+	next, err := change.Apply(&index, manifest.ConsumedName, m.Consumed.Job, l.indexReader(), m)
+	if errors.Is(err, consumed.ErrDamaged) { // Position reports it
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	l.Manifest.Consumed, l.File, l.head.IndexRows = next, consumed.InMemory(index.Bytes()), next.Rows
+	return nil
+}

@@ -1,0 +1,50 @@
+package manifest
+
+import (
+	"fmt"
+	"io/fs"
+	"strings"
+
+	"fletch/fault"
+	"fletch/internal/base/plan"
+)
+
+// Exists returns the error for an output that already exists. It matches fs.ErrExist, but its text says what to do.
+func Exists(path string) error {
+	return fault.WithClass(fault.Permanent, occupied("output directory "+path+" already exists: remove it, choose another, or replace it with --overwrite"))
+}
+
+type occupied string
+
+func (e occupied) Error() string      { return string(e) }
+func (occupied) Is(target error) bool { return target == fs.ErrExist }
+
+// CheckCompatible refuses to add parts to those of another format, or to mix parts with directories of parts: nothing could read them all.
+func (m Manifest) CheckCompatible(path string, loc plan.Location) error {
+	if loc.Mode != plan.Append || len(m.Parts) == 0 {
+		return nil
+	}
+	there := m.Parts[0].Name
+	if strings.HasSuffix(there, loc.Suffix) && strings.Contains(there, "/") == (len(loc.By) > 0) {
+		return nil
+	}
+	return fault.WithClass(fault.Permanent, fmt.Errorf("output %s has parts such as %s: a job can only add parts of the same format, "+
+		"and in directories of the same columns: choose another output", path, there))
+}
+
+// ErrQuarantined refuses a copy in place that would remove quarantined records.
+var ErrQuarantined = fault.WithClass(fault.Permanent, fmt.Errorf("replacing it would remove its %s: move that file away first", QuarantineName))
+
+// Changed returns the error for an output that is not what it was when a job began to create or replace it.
+func Changed(path string, mode plan.Mode) error {
+	if mode == plan.Create {
+		return Appeared(path)
+	}
+	return fault.WithClass(fault.Permanent, fmt.Errorf("%w since this one began, or it was restored, so %s was left "+
+		"as it is: run the job again to replace what is there now", ErrConflict, path))
+}
+
+// Appeared returns the error for an output that did not exist when the job began, but does now.
+func Appeared(path string) error {
+	return fault.WithClass(fault.Permanent, fmt.Errorf("output directory %s appeared while the job ran; it was left as it is: remove it or choose another", path))
+}

@@ -1,0 +1,93 @@
+package object
+
+import (
+	"context"
+	"strings"
+
+	"fletch/internal/base/files/manifest"
+	"fletch/internal/base/plan"
+)
+
+// A repair commits a manifest without the old parts, and deletes them after that. An append leaves other files alone
+// that the manifest does not name, so the manifest lists these as removed. Any process can then finish the work. The
+// reservation stays until then, and makes readers follow the manifest.
+
+// CheckRemoval is jobinput.CheckRemoval.
+func (o *output) CheckRemoval(ctx context.Context, r plan.Removal) error {
+	if len(r.Files) == 0 {
+		return nil
+	}
+	m, _, err := o.readManifest(ctx)
+	if err != nil {
+		return o.wrap(err)
+	}
+	there, err := o.list(ctx, nil)
+	if err != nil {
+		return o.wrap(err)
+	}
+	_, err = m.Removable(r, o.sizes(ctx, there))
+	return err
+}
+
+// sizes returns those of the listed files.
+func (o *output) sizes(ctx context.Context, there contents) manifest.Sizes {
+	return func(name string) (int64, bool, error) {
+		f, exists := there.files[name]
+		if files, ok := o.client.(FileClient); ok && f.Size == UnknownSize {
+			size, err := files.Size(ctx, f.Key)
+			return size, err == nil, Ignore(err, ErrNotFound)
+		}
+		return f.Size, exists, nil
+	}
+}
+
+// removedParts returns the names of the parts that must go once the manifest after m is written. r may be nil.
+func (o *output) removedParts(
+	ctx context.Context, m manifest.Manifest, there contents, r *plan.Removal,
+) (map[string]bool, error) {
+	removed := map[string]bool{}
+	if o.loc.Mode != plan.Append {
+		return removed, nil
+	}
+	for _, name := range m.Removed { // they stay if the reservation was removed before its clean-up
+		if _, exists := there.files[name]; exists && name != manifest.QuarantineName {
+			removed[name] = true
+		}
+	}
+	if there.isReplacing(m) { // that job has lost its reservation
+		for _, key := range orphanedParts(there, m, false, true) {
+			if name := strings.TrimPrefix(key, o.key("")); !belongsTo(o.jobID, name) && !manifest.IsPage(name) {
+				removed[name] = true
+			}
+		}
+	}
+	if r == nil {
+		return removed, nil
+	}
+	names, err := m.Removable(*r, o.sizes(ctx, there))
+	for _, name := range names {
+		removed[name] = true
+	}
+	return removed, err
+}
+
+// remainingLines returns what a repair leaves of the quarantine. It reads only the given version, because a faster
+// publisher of the job may replace the file.
+func (o *output) remainingLines(ctx context.Context, is Object, r plan.Removal) (earlierLines, error) {
+	file := rangeReader(func(offset, length int64) ([]byte, error) { return o.bytes(ctx, is, offset, length) })
+	left, err := manifest.RemainderOf(file, is.Size, r)
+	if err != nil || left.Size() == 0 {
+		return earlierLines{cut: true}, err
+	}
+	var lines manifest.Tally
+	err = left.Copy(&lines)
+	return earlierLines{parts: []plan.Part{lines.Part}, copy: left.Copy, cut: left.Size() < is.Size}, err
+}
+
+// rangeReader is an io.ReaderAt for ranges that lie within an object.
+type rangeReader func(offset, length int64) ([]byte, error)
+
+func (read rangeReader) ReadAt(p []byte, offset int64) (int, error) {
+	text, err := read(offset, int64(len(p)))
+	return copy(p, text), err
+}

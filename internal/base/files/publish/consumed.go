@@ -1,0 +1,132 @@
+package publish
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path/filepath"
+	"slices"
+
+	"fletch/internal/base/files/consumed"
+	"fletch/internal/base/files/glob"
+	"fletch/internal/base/files/localfs"
+	"fletch/internal/base/files/manifest"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/sys/vfs"
+)
+
+// With OnlyNewFiles, the records of each input file reach the output exactly once. Invariants:
+//
+//  1. The list of consumed files and the parts that were made from them have one commit point, because the manifest describes both. After any
+//     crash, the output has both or neither.
+//  2. The list step writes nothing to the output. So a job that fails before its commit has consumed nothing.
+//  3. A job commits only if the output still has the list against which it chose its files (consumed.ChangeFor). So of two jobs that chose
+//     the same file, one fails. The check holds until the commit point: the rename of a new directory replaces nothing, an exchange is
+//     made in the publisher's turn (takeTurn), and a store writes the manifest conditionally.
+//  4. A list is verified against the manifest before it is used or extended. A damaged or missing list fails the job unless the user adopts
+//     the present files. If it counted as empty, all files would be read again.
+
+// OpenConsumed returns what an output has consumed.
+func OpenConsumed(ctx context.Context, loc plan.Location) (consumed.Output, error) {
+	if path, ok := PathOf(loc); ok && !loc.ByManifest { // then only that protocol knows which files count
+		if err := CheckNothingLost(ctx, path); err != nil {
+			return consumed.Output{}, fmt.Errorf("output %s: %w", path, err)
+		}
+		loc.ByManifest = hasManifestLeftovers(path)
+	}
+	if o, err := storeOutput("list", loc); err != nil {
+		return consumed.Output{}, err
+	} else if o != nil {
+		return o.Consumed(ctx)
+	}
+	path, err := localfs.Path(loc.Path)
+	if err != nil {
+		return consumed.Output{}, err
+	}
+	for ctx.Err() == nil {
+		dir, err := vfs.OpenDir(path)
+		if errors.Is(err, fs.ErrNotExist) {
+			return consumed.Output{}, nil
+		}
+		if err != nil {
+			return consumed.Output{}, cmp.Or(checkPrevious(path, loc.Mode), err) // checkPrevious has the better message
+		}
+		o, current, err := ConsumedIn(dir, path)
+		if err = errors.Join(err, dir.Close()); current || err != nil {
+			return o, err
+		}
+	}
+	return consumed.Output{}, context.Cause(ctx)
+}
+
+// ConsumedIn reads a directory that was at a path. If it has been swapped out since, it is being emptied, so what is missing in it means
+// nothing. current is false then.
+func ConsumedIn(dir vfs.File, path string) (o consumed.Output, current bool, err error) {
+	if o, err = readConsumed(dir); o.File == nil {
+		if moved, err := hasMoved(dir, path); moved || err != nil {
+			return consumed.Output{}, false, err
+		}
+	}
+	if err != nil {
+		err = fmt.Errorf("output %s: look for its list of consumed files: %w", path, err)
+	}
+	return o, true, err
+}
+
+func readConsumed(dir vfs.File) (o consumed.Output, err error) {
+	if o.Manifest, err = readManifest(dir.StablePath()); err != nil {
+		return o, err
+	}
+	d := o.Manifest.Consumed
+	if d == nil {
+		names, err := dir.Readdirnames(-1)
+		o.Occupied = slices.ContainsFunc(names, glob.Occupies)
+		return o, err
+	}
+	if consumed.Check(d) != nil {
+		return o, nil //nolint:nilerr // Output.List reports it, unless the user adopts the present files
+	}
+	f, err := vfs.OpenRegular(filepath.Join(dir.StablePath(), d.Name))
+	if err == nil {
+		o.File = f
+	} else if localfs.IsMissing(err) {
+		err = nil
+	}
+	return o, err
+}
+
+// hasMoved reports whether an open directory is no longer at a path.
+func hasMoved(dir vfs.File, path string) (bool, error) {
+	opened, failed := dir.Stat()
+	named, missing := vfs.Lstat(path)
+	err := cmp.Or(failed, missing)
+	if localfs.IsGone(err) {
+		return true, nil
+	}
+	return err == nil && !vfs.SameFile(opened, named), err
+}
+
+// writeConsumed writes the next list into the directory that becomes the output. That has links to the files of the present output, whose
+// manifest is m. The list always has the same name, so that keepLateFiles does not bring back the old one. It returns its description.
+func (o *dirOutput) writeConsumed(ready string, change *consumed.Change, m manifest.Manifest) (next *manifest.Consumed, err error) {
+	var old vfs.File
+	if change.Extends {
+		if old, err = vfs.OpenRegular(filepath.Join(ready, m.Consumed.Name)); localfs.IsMissing(err) {
+			return nil, consumed.Damaged(m.Consumed, "does not exist")
+		} else if err != nil {
+			return nil, err
+		}
+		defer old.Close()
+	}
+	err = o.writeAtomically(filepath.Join(ready, manifest.ConsumedName), func(w io.Writer) (err error) {
+		next, err = change.Apply(w, manifest.ConsumedName, o.jobID, old, m)
+		return err
+	})
+	if err == nil && change.Extends && m.Consumed.Name != manifest.ConsumedName { // it was committed by manifest
+		err = vfs.Remove(filepath.Join(ready, m.Consumed.Name))
+	}
+	return next, err
+}

@@ -1,0 +1,97 @@
+package publish
+
+import (
+	"context"
+	"errors"
+	"io"
+	"path/filepath"
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"fletch/internal/base/files/consumed"
+	"fletch/internal/base/files/ledger"
+	"fletch/internal/base/files/localfs"
+	"fletch/internal/base/files/manifest"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/sys/durable"
+	"fletch/internal/base/sys/vfs"
+)
+
+// ErrConflict is wrapped by the error of a commit if the output's position is no longer the one from which the job has
+// read.
+var ErrConflict = manifest.ErrConflict
+
+// OpenLedger reads the ledger of an output of files.
+func OpenLedger(ctx context.Context, loc plan.Location) (*ledger.Ledger, error) {
+	output, err := OpenConsumed(ctx, loc)
+	if err == nil && output.Manifest.Job != "" {
+		err = SyncPublished(loc.Path)
+	}
+	if err != nil {
+		return nil, errors.Join(err, output.Close())
+	}
+	return ledger.Open(loc.Path, output, LedgerStore(loc.Path))
+}
+
+// SyncPublished syncs the names of an output and its manifest, before a job relies on that output. Its publisher may
+// have failed or died before its own sync. A read-only mount can't be synced.
+func SyncPublished(output string) error {
+	path, onDisk := PathOf(plan.Location{Path: output})
+	if !onDisk {
+		return nil
+	}
+	for _, dir := range []string{path, filepath.Dir(path)} {
+		if err := durable.SyncDir(dir); err != nil && !errors.Is(err, unix.EROFS) && !localfs.IsMissing(err) {
+			return err
+		}
+	}
+	return nil
+}
+
+// BeginCommit begins the commit to an output of files that has the manifest m.
+func BeginCommit(ctx context.Context, m manifest.Manifest, loc plan.Location) (*ledger.Commit, error) {
+	l, err := ledger.Open(loc.Path, consumed.Output{Manifest: m}, LedgerStore(loc.Path))
+	if err != nil {
+		return nil, err
+	}
+	return l.Begin(ctx, loc, LedgerStore(loc.CopyOf))
+}
+
+// LedgerStore is the name of an output. It implements ledger.Store.
+type LedgerStore string
+
+// Page implements ledger.Store.
+func (s LedgerStore) Page(ctx context.Context, id string) ([]byte, error) {
+	return ReadIn(ctx, string(s), manifest.PageName(id), ledger.MaxPageBytes)
+}
+
+// State implements ledger.Store.
+func (s LedgerStore) State(ctx context.Context) (manifest.State, error) {
+	m, err := ManifestAt(ctx, string(s))
+	return m.State, err
+}
+
+// writePages gives the directory that becomes the output the pages of the next manifest. It may have links to those of
+// the present one.
+func (o *dirOutput) writePages(ready string, present, next manifest.Manifest, pages []ledger.Page) error {
+	for _, p := range pages {
+		err := o.writeAtomically(filepath.Join(ready, manifest.PageName(p.ID)), func(w io.Writer) error {
+			_, err := w.Write(p.Content)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	kept := next.Pages()
+	for _, name := range present.Pages() {
+		if slices.Contains(kept, name) {
+			continue
+		}
+		if err := vfs.Remove(filepath.Join(ready, name)); err != nil && !localfs.IsMissing(err) {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,121 @@
+package publish
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"fletch/internal/base/files/dirmerge"
+	"fletch/internal/base/files/localfs"
+	"fletch/internal/base/files/manifest"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/sys/durable"
+	"fletch/internal/base/sys/vfs"
+)
+
+// CheckRemovable returns an error unless an output has the files that a repair removes.
+func CheckRemovable(ctx context.Context, loc plan.Location, r plan.Removal) error {
+	if o, err := storeOutput("list", loc); err != nil {
+		return err
+	} else if o != nil {
+		return o.CheckRemoval(ctx, r)
+	}
+	if len(r.Files) == 0 {
+		return nil
+	}
+	dir, err := localfs.Path(loc.Path)
+	if err != nil {
+		return err
+	}
+	m, err := readManifest(dir)
+	if err == nil {
+		_, err = m.Removable(r, sizesIn(dir))
+	}
+	return err
+}
+
+func sizesIn(dir string) manifest.Sizes {
+	return func(name string) (int64, bool, error) {
+		info, err := vfs.Lstat(filepath.Join(dir, name))
+		if localfs.IsMissing(err) {
+			return 0, false, nil
+		} else if err != nil {
+			return 0, false, err
+		}
+		return info.Size(), true, nil
+	}
+}
+
+// remove makes a repair's removal in the directory that becomes the output. That has the links of a snapshot, to the
+// files of an output with the manifest m.
+func (o *dirOutput) remove(r plan.Removal, ready string, linked dirmerge.Snapshot, m manifest.Manifest) error {
+	names, err := m.Removable(r, sizesIn(ready))
+	if err != nil {
+		return err
+	}
+	removed, err := unlinkParts(ready, linked, names)
+	if err != nil {
+		return err
+	}
+	if err := removed.Write(o.staging.snapshotPath(removedName, ready)); err != nil {
+		return err
+	}
+	return o.removeQuarantined(r, filepath.Join(ready, manifest.QuarantineName))
+}
+
+// unlinkParts removes parts, and the directories that they leave empty. It returns both. The caller syncs root.
+func unlinkParts(root string, linked dirmerge.Snapshot, names []string) (dirmerge.Snapshot, error) {
+	removed, directories := dirmerge.Snapshot{}, map[string]bool{}
+	for _, name := range names {
+		id, exists := linked[name]
+		if !exists {
+			continue
+		}
+		if err := dirmerge.WithPathBelow(root, name, vfs.Remove); err != nil {
+			return nil, err
+		}
+		removed[name] = id
+		for _, dir := range dirmerge.ParentsOf(name) {
+			directories[dir] = true
+		}
+	}
+	for _, dir := range slices.Backward(slices.Sorted(maps.Keys(directories))) {
+		err := dirmerge.WithPathBelow(root, dir, vfs.Rmdir)
+		if err == nil {
+			removed[dir] = dirmerge.FileID{}
+		} else if errors.Is(err, fs.ErrExist) { // it has other files
+			err = durable.SyncDirToDrive(filepath.Join(root, dir))
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return removed, nil
+}
+
+// removeQuarantined replaces a link to the output's quarantine by what a repair leaves of it.
+func (o *dirOutput) removeQuarantined(r plan.Removal, link string) error {
+	f, err := vfs.OpenRegular(link)
+	if localfs.IsMissing(err) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	switch left, err := manifest.RemainderOf(f, info.Size(), r); {
+	case err != nil:
+		return err
+	case left.Size() == 0:
+		return vfs.Remove(link)
+	case left.Size() < info.Size():
+		return o.writeAtomically(link, left.Copy, link)
+	}
+	return nil
+}

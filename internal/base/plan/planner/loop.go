@@ -1,0 +1,92 @@
+package planner
+
+import (
+	"slices"
+
+	"fletch/internal/base/plan"
+)
+
+// markLoops sets Stage.Loop.
+func markLoops(g *plan.Graph, stages []plan.Stage) {
+	heads := plan.LoopHeads(g)
+	for i := range stages {
+		stages[i].Loop = plan.HeadAmong(heads, stages[i].Reads(g))
+	}
+}
+
+// repeatsInvariant reports whether a join in a loop would repeat, in each round, stages that write one of its inputs once.
+func (vb *variantBuilder) repeatsInvariant(join *plan.Node, before []*linkedStage) bool {
+	return vb.heads[join.ID] != 0 && slices.ContainsFunc(before, func(p *linkedStage) bool { return plan.HeadAmong(vb.heads, p.reads) == 0 })
+}
+
+// reshapesLoop reports whether a node of a loop gets the stages and runs that suit a loop. Before a checkpoint it does
+// not, because those are part of the layout of stored checkpoints.
+func (sc *scaler) reshapesLoop(node int) bool {
+	return sc.refines(node) && !sc.beforeCheckpoint[node]
+}
+
+// addLoopLookup adds the lookup variant of a join in a loop, and reports whether it did. Estimates say little there,
+// because the state counts as large as all that the loop reads. A constant input is the better one to look up, as it is
+// sent and indexed only once. So is an aggregate that updates the state, which then stays where it is.
+func (vb *variantBuilder) addLoopLookup(join *plan.Node) bool {
+	head := vb.heads[join.ID]
+	if head == 0 || !vb.scaler.reshapesLoop(join.ID) {
+		return false
+	}
+	readsState := func(p *linkedStage) bool { return p.stage.Root == head }
+	aggregates := func(p *linkedStage) bool {
+		x := vb.graph.Nodes[p.stage.Root].Exchange
+		return x != nil && x.Combine
+	}
+	for _, small := range slices.Backward(join.Lookup) {
+		large := join.Inputs[1-small]
+		updates := all(vb.writers(join.Inputs[small]), aggregates) && all(vb.writers(large), readsState)
+		if vb.heads[join.Inputs[small]] != 0 && !updates {
+			continue
+		}
+		for _, p := range vb.writers(large) {
+			if readsState(p) { // reading it again costs much less than shuffling it
+				vb.detach(p, large)
+			}
+		}
+		if vb.addLookup(join, small, usualLimit) {
+			vb.filter(join, small, usualLimit)
+			return true
+		}
+	}
+	return false
+}
+
+// loopTaskBytes limits the input of a task that lengthenLoopTasks plans, and so the work that a failure costs.
+const loopTaskBytes = 512 << 20
+
+// lengthenLoopTasks plans only one task for each slot where a round aggregates its state or a join. Such a stage sends
+// messages along the edges of a graph, so each task sees most keys, and its combiner writes them all. The runs stay.
+func (sc *scaler) lengthenLoopTasks(stages []plan.Stage) {
+	g := sc.Graph
+	combines := func(out int) bool { return g.Nodes[out].Exchange.Combine }
+	for id, rule := range sc.taskRules {
+		s := &stages[id]
+		spreads := s.Loop != 0 && (s.Root == s.Loop || g.Nodes[s.Root].Order == plan.LosesOrder)
+		if !spreads || s.Pass > 0 || !all(s.Outputs, combines) {
+			continue
+		}
+		slots := max(sc.tasks/sc.rules.Scale.TasksPerSlot, 1)
+		if rule.GroupBytes = loopTaskBytes; rule.Kind == plan.CoalescedPartitions {
+			rule.Tasks = slots
+		} else {
+			rule.GroupPartitions = (s.Partitions + slots - 1) / slots
+		}
+		sc.taskRules[id] = rule
+	}
+}
+
+// passesStateOn reports whether an output is the next state of a loop, and comes from the current one or from a join.
+// Even a small state then needs several partitions, because a lookup may multiply its records in the next round.
+func (sc *scaler) passesStateOn(root, out *plan.Node) bool {
+	if !out.Forwards() || !sc.reshapesLoop(out.ID) {
+		return false
+	}
+	_, isNext := plan.LoopEnds(sc.Graph)[out.ID]
+	return isNext && (root.Loop != nil || root.Order == plan.LosesOrder)
+}

@@ -1,0 +1,182 @@
+// Package decide says what a command does: go on, go on and warn, or stop before any change. It is pure. Package steps
+// gathers the facts, and acts on the decision. The rules: docs/internals/runs.md.
+package decide
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"fletch/internal/base/files/ledger"
+	"fletch/internal/base/files/newfiles"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/commit/repair"
+	"fletch/internal/driver/commit/runs"
+)
+
+// Facts is all that a decision depends on.
+type Facts struct {
+	// The request.
+	Graph   *plan.Graph
+	Command ledger.Run
+	Now     time.Time
+
+	// The record of runs. Record says where it is, and is empty if the job keeps none.
+	Record string
+	Runs   []*runs.Run
+	Dead   []string // the holders that are gone
+	Gaps   []runs.Gap
+
+	// The outputs.
+	Ledgers map[int]*ledger.View // by sink; a job with neither a name nor a position has none
+	// Histories has their entries: see NeedsHistories.
+	Histories map[int]*ledger.History
+	// Committed says which of the record's decided outputs a directory has, by ID.
+	Committed map[string]bool
+	// Positions has those of the tables that the job refreshes, by sink, even if it needs no ledger.
+	Positions map[int][]plan.Root
+
+	// The inputs.
+	Sources  []Source    // those with one value as their position
+	Declared []string    // their names, also of those that lead to no sink
+	Roots    []plan.Root // of the sources of new files
+	Listing  *Listing    // nil in the first call of Decide
+}
+
+// Source is a table or a connector's source with a position.
+type Source struct {
+	*plan.Node
+	Name string // under which outputs store its position
+	// Latest is its present position, if --adopt may need that.
+	Latest string
+}
+
+// Listing is what the job's sources have now.
+type Listing struct {
+	New newfiles.Facts
+	// Loaded has the inputs of the sources without a position, and Late those that have appeared since the run's first
+	// try.
+	Loaded, Late []ledger.Input
+	// Originals is what is left of the first try's files, in a retry.
+	Originals runs.Files
+	// Present takes the place of New, Late and Originals if the job is a repair.
+	Present repair.Listing
+}
+
+// Action is what a job does for an output.
+type Action int
+
+// The actions.
+const (
+	Compute  Action = iota
+	Complete        // it commits what an earlier try has staged
+	Skip            // the output has the run, or that of a later one in its place
+)
+
+// Decision says how a job goes on.
+type Decision struct {
+	runs.Try
+	Actions map[int]Action       // by sink
+	Updates map[int]*plan.Update // likewise, without their IDs, entries and new positions
+	Staged  []plan.StagedTotals
+	// Supersedes has the labels of the failed runs of which the job replaces all outputs.
+	Supersedes []string
+
+	// Admitted says that neither the record nor the names in the outputs stop the run. It counts also with an error.
+	Admitted bool
+	Retries  bool // the record has the run
+	Partial  bool // and the job keeps some outputs that an earlier try has staged or published
+	// Pinned is what the first try has listed, unless the job reads all that is there now.
+	Pinned runs.Files
+	Ranges map[int]Range // by source, of Facts.Sources
+	// AdoptsLostRows says that --adopt applies to rows that a table no longer has, because it has not settled a position.
+	AdoptsLostRows bool
+	Files          newfiles.Result
+	// Gaps has the gaps of the outputs that the job computes, by sink.
+	Gaps map[int][]*runs.Gap
+	// Skips has those whose input the outputs' positions have passed after the commit, by sink.
+	Skips map[int]ledger.Skips
+
+	// Of a repair:
+	Target *repair.Target
+	Choice repair.Choice
+
+	Warnings, Notes []string
+}
+
+// Sinks returns the sinks of a graph that have an action.
+func (d *Decision) Sinks(g *plan.Graph, a Action) []*plan.Node {
+	return slices.DeleteFunc(g.Sinks(), func(n *plan.Node) bool { return d.Actions[n.ID] != a })
+}
+
+// Decide decides what a job does. What it has to list depends on that, so the caller asks twice: without Facts.Listing,
+// and then with it. The error is a stop, or one that rerun.Command acts on.
+func Decide(facts Facts) (Decision, error) {
+	d := &decider{facts: facts, graph: facts.Graph, spec: facts.Graph.Run, sinks: runs.Sinks(facts.Graph)}
+	d.Actions, d.Updates, d.Ranges = map[int]Action{}, map[int]*plan.Update{}, map[int]Range{}
+	d.Gaps, d.Skips = map[int][]*runs.Gap{}, map[int]ledger.Skips{}
+	rules := []func() error{d.chooseRun, d.checkLedgers, d.warnOfLostRepairs, d.chooseRanges, d.chooseFiles, d.nameGaps}
+	if d.graph.Repair() != "" {
+		rules = []func() error{d.chooseRepair, d.chooseRepairRanges, d.chooseRepairFiles, d.nameGaps}
+	}
+	for _, rule := range rules {
+		if err := rule(); err != nil {
+			return d.Decision, stopError{d.withWayOut(err)}
+		}
+	}
+	return d.Decision, nil
+}
+
+type stopError struct{ error }
+
+func (e stopError) Unwrap() error { return e.error }
+
+// IsStop reports whether an error is an answer of Decide, rather than a failure to gather its facts.
+func IsStop(err error) bool { return errors.As(err, new(stopError)) }
+
+// decider holds the state of one call of Decide.
+type decider struct {
+	facts Facts
+	graph *plan.Graph
+	spec  *plan.RunSpec
+	sinks map[string]*plan.Node // by key
+
+	Decision
+	own   *runs.Run // nil in the first try
+	label string    // of the run
+}
+
+func (d *decider) having(a Action) []*plan.Node { return d.Sinks(d.graph, a) }
+
+func (d *decider) computes() bool { return len(d.having(Compute)) > 0 }
+
+// ledgerOf returns an empty view for an output without a ledger.
+func (d *decider) ledgerOf(n *plan.Node) *ledger.View {
+	if v := d.facts.Ledgers[n.ID]; v != nil {
+		return v
+	}
+	return &ledger.View{}
+}
+
+func (d *decider) warn(format string, args ...any) {
+	d.Warnings = append(d.Warnings, fmt.Sprintf(format, args...))
+}
+
+// Age says for people how old the data of a run is that was submitted at a time.
+func Age(submitted int64, now time.Time) string {
+	at := time.Unix(0, submitted)
+	return fmt.Sprintf("%s (%v ago)", at.UTC().Format(time.RFC3339), max(now.Sub(at), 0).Round(time.Second))
+}
+
+func (d *decider) age(r *runs.Run) string { return Age(r.Submitted, d.facts.Now) }
+
+// Paths lists some outputs for people.
+func Paths(sinks []*plan.Node) string {
+	paths := make([]string, len(sinks))
+	for i, n := range sinks {
+		paths[i] = n.Sink.Path
+	}
+	return strings.Join(paths, ", ")
+}

@@ -1,0 +1,211 @@
+package decide
+
+import (
+	"cmp"
+	"slices"
+
+	"fletch/fault"
+	"fletch/internal/base/files/ledger"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/commit/repair"
+	"fletch/internal/driver/commit/runs"
+)
+
+// chooseRepair is chooseRun for a redo or a rebuild. Package repair has the rules that make these exact.
+func (d *decider) chooseRepair() (err error) {
+	defer d.prepareUpdates()
+	g := d.graph
+	d.own, d.Dead = runs.Named(g, d.facts.Runs), d.facts.Dead
+	if err := cmp.Or(runs.CheckIdle(g, d.facts.Runs, d.Dead, d.own), d.checkDestinations()); err != nil {
+		return err
+	}
+	if d.repeatsRepair() {
+		d.completeRepair()
+		return nil
+	}
+	if d.spec.Redo && d.own != nil && d.own.Repair == plan.Rebuild && d.own.PendingIn(d.sinks) {
+		return errUnfinished
+	}
+	if err := d.passOthers(); err != nil {
+		return err
+	}
+	if d.Target, err = repair.Find(d.repairRequest()); err != nil {
+		return err
+	}
+	if d.Target.Submitted != g.Submitted {
+		return &plan.ResumeError{Submitted: d.Target.Submitted}
+	}
+	d.Run = runs.Identity{Name: d.spec.ID, Args: g.Args, Submitted: g.Submitted}
+	d.label = d.Run.Label(g.Job)
+	for _, n := range d.Target.Spared {
+		d.Actions[n.ID] = Skip
+	}
+	if err := d.supersedeTries(); err != nil {
+		return err
+	}
+	d.Seen = runs.Decisions(g, d.facts.Runs, d.Try)
+	return d.findGaps()
+}
+
+func (d *decider) repairRequest() repair.Request {
+	r := repair.Request{Graph: d.graph, Command: d.facts.Command}
+	for _, n := range d.graph.CommitOrder() {
+		r.Outputs = append(r.Outputs, &repair.Output{
+			Node:    n,
+			Key:     ledger.OutputKey(runs.Key(d.graph, n)),
+			View:    d.ledgerOf(n),
+			History: d.facts.Histories[n.ID],
+		})
+	}
+	r.Recorded = d.own != nil || slices.ContainsFunc(d.facts.Gaps, func(g runs.Gap) bool { return g.ID() == d.spec.ID })
+	return r
+}
+
+// supersedeTries gives up what earlier tries of the run have staged. It stays owed until the repair has decided.
+func (d *decider) supersedeTries() error {
+	if d.own == nil {
+		return nil
+	}
+	d.Corrects, d.Moves = &d.own.Identity, map[string]string{}
+	for _, o := range d.own.Outputs {
+		n := o.SinkIn(d.graph)
+		switch {
+		case o.State == runs.Begun, n == nil && !o.Pending():
+			continue
+		case n == nil:
+			return fault.Permanentf("%v has staged records for an output that this job lacks: first repeat its command, or %s",
+				d.own, abandonAdvice(d.own))
+		case d.hasCommit(n, o) || d.Actions[n.ID] == Skip:
+			d.Found = append(d.Found, o.ID)
+		default:
+			d.giveUp(n, o)
+		}
+		d.Moves[o.ID] = runs.Key(d.graph, n)
+	}
+	return nil
+}
+
+// repeatsRepair reports whether the job only has to complete the commit of the same command and code.
+func (d *decider) repeatsRepair() bool {
+	if d.own == nil || d.own.Repair != d.graph.Repair() || d.own.Args != d.graph.Args {
+		return false
+	}
+	lacking := false
+	for key, n := range d.sinks {
+		o := d.own.Output(key)
+		switch {
+		case d.hasCommit(n, o):
+		case !o.Pending(), o.State == runs.Refused, o.Code != d.spec.Code, d.mustGiveUp(n, o):
+			return false
+		default:
+			lacking = true
+		}
+	}
+	return lacking
+}
+
+// finishRepair is what an ordinary job does about an unfinished repair. It never computes one.
+func (d *decider) finishRepair() error {
+	if !d.spec.Finishes {
+		return errUnfinished
+	}
+	for _, n := range d.graph.CommitOrder() {
+		o := d.own.Output(runs.Key(d.graph, n))
+		if o.Pending() && (d.mustGiveUp(n, o) || o.State == runs.Refused && !d.hasCommit(n, o)) {
+			return fault.Permanentf("the %s of %v has not written %s: repeat it (--id %s --%[1]s), or %[5]s",
+				d.own.Repair, d.own, n.Sink.Path, d.own.ID(), abandonAdvice(d.own))
+		}
+	}
+	d.completeRepair()
+	return nil
+}
+
+// completeRepair commits what a repair has staged. The run's name in an output says nothing about that.
+func (d *decider) completeRepair() {
+	d.Run, d.Retries, d.Partial, d.Fills = d.own.Identity, true, true, d.own.Fills
+	for _, n := range d.graph.CommitOrder() {
+		o := d.own.Output(runs.Key(d.graph, n))
+		if !o.Pending() || o.State != runs.Committing && d.hasCommit(n, o) {
+			d.skip(n, o, true)
+			continue
+		}
+		d.Actions[n.ID], d.Staged = Complete, append(d.Staged, o.Totals(n.ID))
+		if o.State == runs.Committing {
+			d.InDoubt = append(d.InDoubt, o.ID)
+		}
+	}
+	d.Seen = runs.Decisions(d.graph, d.facts.Runs, d.Try)
+	d.warn("this job completes the commit of the %s of %v", d.own.Repair, d.Run)
+}
+
+func (d *decider) chooseRepairRanges() error {
+	if !d.computes() {
+		return nil
+	}
+	for _, s := range d.facts.Sources {
+		r := Range{Keys: map[int]string{}}
+		for _, n := range d.having(Compute) {
+			key, err := d.keyIn(d.ledgerOf(n), s)
+			if r.Keys[n.ID] = key; err != nil {
+				return err
+			}
+		}
+		if d.spec.Redo {
+			read, err := d.Target.Range(s.Name, r.Keys)
+			if err != nil {
+				return err
+			}
+			r.From, r.To, r.Stays, r.Pinned = read.From, read.To, read.Stays, true
+		}
+		d.Ranges[s.ID] = r
+	}
+	for _, n := range d.having(Compute) {
+		if former := d.formerNames(n); d.spec.Rebuild && len(former) > 0 {
+			why := n.Sink.Path + " has rows of " + former[0] + ", which the job no longer reads"
+			if err := d.Target.Loses(why, repair.NewOutputs); err != nil {
+				return err
+			}
+		}
+	}
+	return d.Target.CheckSources(d.facts.Declared)
+}
+
+func (d *decider) chooseRepairFiles() (err error) {
+	l := d.facts.Listing
+	switch {
+	case l == nil:
+		return nil
+	case !d.computes():
+		return d.checkStagedRepair(l)
+	case !d.graph.OnlyNew() && d.checkLoadedSources(l.Loaded) != nil:
+		return d.Target.Refuse("later runs have read the rest of its source, and this job would read all of it")
+	}
+	d.Choice, err = d.Target.Choose(l.Present)
+	d.Warnings, d.Notes = append(d.Warnings, d.Target.Warnings...), append(d.Notes, d.Target.Notes...)
+	return err
+}
+
+// checkStagedRepair has a repair computed again after its commit, if its inputs may have changed since.
+func (d *decider) checkStagedRepair(l *Listing) error {
+	originals, _ := ledger.DecodeInputs(d.own.Inputs) //nolint:errcheck // then all count as changed
+	staged := map[string]string{}
+	for _, in := range originals {
+		staged[in.Name] = in.Version
+	}
+	differs := func(in ledger.Input) bool {
+		version, known := staged[in.Name]
+		return version != in.Version && (known || d.spec.Rebuild || in.Use == ledger.Loaded)
+	}
+	listed := slices.Concat(l.Present.Followed, l.Loaded)
+	changed := slices.ContainsFunc(listed, differs)
+	for _, in := range listed {
+		delete(staged, in.Name)
+	}
+	for name := range staged { // a job upstream may have been redone
+		changed = changed || len(ledger.OutputsOf(name)) > 0
+	}
+	if changed || slices.ContainsFunc(d.facts.Sources, Source.ReadsTable) {
+		return errUnfinished
+	}
+	return nil
+}

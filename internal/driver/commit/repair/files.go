@@ -1,0 +1,162 @@
+package repair
+
+import (
+	"maps"
+	"slices"
+
+	"fletch/internal/base/files/ledger"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/text/units"
+)
+
+// Listing is all that a job's sources have now.
+type Listing struct {
+	// Followed has the files of the sources of new files. Known says which of their names an output has consumed, and
+	// Damage why it can't say that. Both are by sink.
+	Followed []ledger.Input
+	Known    map[int][]bool
+	Damage   map[int]error
+	Roots    []plan.Root
+	// Loaded has the files of each other source, and Tables all tables and connectors. Only tables have versions.
+	Loaded [][]ledger.Input
+	Tables []ledger.Input
+	// Upstreams has the outputs that Target.Inputs may have been parts of.
+	Upstreams []*ledger.Upstream
+}
+
+// PartsOf returns the names of the listed files that are in another job's output.
+func (l *Listing) PartsOf(u *ledger.Upstream) (names []string) {
+	for _, in := range slices.Concat(l.Followed, slices.Concat(l.Loaded...)) {
+		if u.Contains(in.Name) {
+			names = append(names, in.Name)
+		}
+	}
+	return names
+}
+
+// Choice is what a repair reads of its listing.
+type Choice struct {
+	// Recorded has the Use and the Was of the files that its entries record, by name.
+	Recorded map[string]ledger.Input
+	// Omitted has the names of the loaded files that it leaves out.
+	Omitted map[string]bool
+}
+
+// Inputs returns the names that the files behind the replaced rows have had.
+func (t *Target) Inputs() (names []string) {
+	c := t.newChooser(Listing{})
+	for _, o := range t.Outputs {
+		for _, r := range c.ownReadings(o) {
+			for _, in := range r.Names {
+				names = append(names, in.Name)
+			}
+		}
+	}
+	return names
+}
+
+// chooser holds the state of one call of Choose.
+type chooser struct {
+	*Target
+	Listing
+	Choice
+	readings map[*Output]*ledger.Readings
+
+	// listed has the files among which the run's inputs are sought, by name. loaded has all other inputs.
+	listed   map[string]ledger.Input
+	loaded   map[string]bool
+	byStamp  map[stamp][]string
+	byStem   map[string]string // by directory and stem
+	covered  map[string]bool   // by directory: see hasSuccessor
+	replaced map[replacement]bool
+
+	gone    []*ledger.Reading
+	changed []string
+}
+
+// Choose returns what the repair reads, or an error if an input is gone, or other runs have its rows.
+func (t *Target) Choose(l Listing) (Choice, error) {
+	c := t.newChooser(l)
+	choose := c.chooseLoaded
+	if t.rebuilds() {
+		choose = c.chooseAll
+	} else if t.Graph.OnlyNew() {
+		choose = c.chooseConsumed
+	}
+	if err := choose(); err != nil {
+		return Choice{}, err
+	}
+	if err := c.checkGone(); err != nil {
+		return Choice{}, err
+	}
+	if len(c.Recorded) > 0 {
+		isCopy := func(name string) bool { return c.Recorded[name].Use == ledger.Adopted }
+		read := slices.DeleteFunc(slices.Collect(maps.Keys(c.Recorded)), isCopy)
+		c.note("the %s reads %s: %s", t.Graph.Repair(), units.Plural(len(read), "file"), some(read))
+	}
+	if len(c.changed) > 0 {
+		c.note("changed since it was read: %s", some(c.changed))
+	}
+	return c.Choice, nil
+}
+
+func (t *Target) newChooser(l Listing) *chooser {
+	c := &chooser{
+		Target:   t,
+		Listing:  l,
+		Choice:   Choice{Recorded: map[string]ledger.Input{}, Omitted: map[string]bool{}},
+		readings: map[*Output]*ledger.Readings{},
+		listed:   map[string]ledger.Input{},
+		loaded:   map[string]bool{},
+		byStamp:  map[stamp][]string{},
+		byStem:   map[string]string{},
+		covered:  map[string]bool{},
+		replaced: map[replacement]bool{},
+	}
+	for _, o := range t.Outputs {
+		c.readings[o] = o.History.Readings(t.Command.Job)
+	}
+	sought, others := l.Followed, slices.Concat(l.Loaded...)
+	if !t.Graph.OnlyNew() {
+		sought, others = others, nil
+	}
+	for _, in := range sought {
+		c.listed[in.Name], c.byStamp[stampOf(in)] = in, append(c.byStamp[stampOf(in)], in.Name)
+		c.byStem[stemOf(in)] = in.Name
+	}
+	for _, in := range slices.Concat(others, l.Tables) {
+		c.loaded[in.Name] = true
+	}
+	return c
+}
+
+// ownReadings returns the files of the rows that the repair replaces in an output. If no output has the run, these are
+// the files that it had before a restore.
+func (c *chooser) ownReadings(o *Output) (own []*ledger.Reading) {
+	for _, r := range c.readings[o].All {
+		if c.rebuilds() || isOwn(o, r) {
+			own = append(own, r)
+		}
+	}
+	if c.rebuilds() || slices.ContainsFunc(c.Outputs, func(o *Output) bool { return len(o.Redone) > 0 }) {
+		return own
+	}
+	e := c.origins[0]
+	for _, in := range e.Inputs {
+		if in.Use == ledger.Consumed || e.Kind == ledger.Full {
+			own = append(own, &ledger.Reading{Input: in, Entry: e, Names: []ledger.Input{in}})
+		}
+	}
+	return own
+}
+
+func isOwn(o *Output, r *ledger.Reading) bool {
+	return r.IsRead() && slices.Contains(o.Redone, r.Entry)
+}
+
+// namedFiles is how many files a message names.
+const namedFiles = 5
+
+func some(names []string) string {
+	return units.List(slices.Compact(slices.Sorted(slices.Values(names))), namedFiles)
+}

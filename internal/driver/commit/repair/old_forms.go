@@ -1,0 +1,51 @@
+// Version 1.9 appends to outputs without an entry in their ledger, so a rebuild has to infer what it wrote.
+
+package repair
+
+import (
+	"net/url"
+	"slices"
+	"strings"
+
+	"fletch/internal/base/plan"
+)
+
+// predatesLedger reports whether an output has the rows of named runs without entries, as version 1.9 writes them.
+func predatesLedger(o *Output) bool {
+	recorded := map[string]bool{}
+	for _, e := range o.History.Entries {
+		if recorded[e.Label()] = true; e.Replaces {
+			return false
+		}
+		for _, label := range e.Supersedes {
+			recorded[label] = true
+		}
+	}
+	return slices.ContainsFunc(o.View.Runs, func(label string) bool { return !recorded[label] })
+}
+
+// unrecordedWriter returns another job that has written to an output with version 1.9, unless it has read the
+// same input.
+func unrecordedWriter(o *Output, job string) string {
+	known := map[string]bool{job: true}
+	for _, e := range o.History.Entries {
+		if known[e.Job] = true; e.Replaces && !e.Rewrites {
+			return ""
+		}
+	}
+	var writers []string
+	for _, root := range o.View.Roots {
+		known[root.Job] = known[root.Job] || slices.Contains(o.View.Roots, plan.Root{Job: job, Path: root.Path})
+		writers = append(writers, root.Job)
+	}
+	for _, label := range o.View.Runs {
+		escaped, _, _ := strings.Cut(label, "/")
+		if name, err := url.PathUnescape(escaped); err == nil {
+			writers = append(writers, name)
+		}
+	}
+	if i := slices.IndexFunc(writers, func(name string) bool { return !known[name] }); i >= 0 {
+		return writers[i]
+	}
+	return ""
+}

@@ -1,0 +1,188 @@
+package runs
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"sync"
+	"time"
+
+	"fletch/engine/exec"
+	"fletch/fault"
+	"fletch/internal/base/coord/backoff"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/commit/dirstore"
+)
+
+// Record is the record of the runs of one job, as one of its tries uses it. Its methods block, and may be called concurrently.
+type Record struct {
+	Store Store
+	Graph *plan.Graph
+	Job   string // the ID of the try
+}
+
+// content is the stored value, as JSON.
+type content struct {
+	Format int    `json:"format"`
+	Runs   []*Run `json:"runs"` // in the order of their first tries
+	Gaps   []Gap  `json:"gaps,omitempty"`
+}
+
+func hash(text string) string {
+	sum := sha256.Sum256([]byte(text))
+	return hex.EncodeToString(sum[:12])
+}
+
+const (
+	format = 1
+	// repairFormat is that of a record with a repair. A reader of format 1 would commit its rows without removing the
+	// old ones.
+	repairFormat = 2
+	maxBytes     = dirstore.MaxBytes
+	// maxRuns is how many runs without a holder or a decision the record keeps.
+	maxRuns = 100
+	// maxSwaps is how often a change is tried while others change the record.
+	maxSwaps = 50
+)
+
+// prefix begins the keys of records and leases.
+const prefix = "runs."
+
+func (r Record) key() string { return prefix + hash(r.Graph.Job) }
+
+// String says where the record is.
+func (r Record) String() string { return fmt.Sprintf("%s in %s", r.key(), r.Store) }
+
+// ErrDamaged is wrapped by the error for a record that can't be used.
+var ErrDamaged = errors.New("can't be read")
+
+// validID matches the IDs of jobs and outputs. They become parts of paths.
+var validID = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9_.-]{0,199}$`) })
+
+func parse(text []byte) (c content, err error) {
+	if len(text) == 0 {
+		return content{Format: format}, nil
+	}
+	if len(text) > maxBytes {
+		return c, fmt.Errorf("it has more than %d MiB", maxBytes>>20)
+	}
+	if err := json.Unmarshal(text, &c); err != nil {
+		return c, err
+	}
+	if c.Format < format || c.Format > repairFormat {
+		return c, fmt.Errorf("it has format %d, and this version of Fletch knows only up to %d", c.Format, repairFormat)
+	}
+	if slices.ContainsFunc(c.Gaps, func(g Gap) bool { return g.Output.ID != "" && !validID().MatchString(g.Output.ID) }) {
+		return c, errors.New("it has an ID that no job has written")
+	}
+	for _, r := range c.Runs {
+		if r == nil || r.Holder != nil && !validID().MatchString(r.Holder.Job) || slices.ContainsFunc(r.Outputs, func(o Output) bool {
+			return !validID().MatchString(o.ID) || !slices.Contains([]State{Begun, Decided, Committing, Refused, Lost, Published}, o.State)
+		}) {
+			return c, errors.New("it has an ID or a state that no job has written")
+		}
+	}
+	return c, nil
+}
+
+func (c *content) isEmpty() bool { return len(c.Runs)+len(c.Gaps) == 0 }
+
+func (c *content) encode() ([]byte, error) {
+	if c.isEmpty() {
+		return nil, nil
+	}
+	if c.Format = format; c.find((*Run).IsRepairing) != nil {
+		c.Format = repairFormat
+	}
+	return json.Marshal(c)
+}
+
+func (r Record) load(ctx context.Context) (c content, text []byte, err error) {
+	if text, err = r.Store.Load(ctx, r.key()); err != nil {
+		return c, nil, fmt.Errorf("read the record of the job's runs: %w", err)
+	}
+	if c, err = parse(text); c.Format > repairFormat {
+		return c, nil, fault.Permanentf("the record %v %w: build the job with a later release of Fletch: %w",
+			r, ErrDamaged, err)
+	} else if err != nil {
+		return c, nil, fault.Permanentf("the record %s in %s %w, so the job can't tell what its unfinished runs have "+
+			"published: give them up with fletch runs abandon, without --id: %w",
+			r.key(), r.Store, ErrDamaged, err)
+	}
+	return c, text, nil
+}
+
+// update changes the record. change may be called several times, and may find its own result if an answer was lost.
+func (r Record) update(ctx context.Context, change func(*content) error) error {
+	return retryConflicts(ctx, func() error {
+		c, old, err := r.load(ctx)
+		if err == nil {
+			err = change(&c)
+		}
+		var next []byte
+		if err == nil {
+			c.closeGaps()
+			next, err = c.encode()
+		}
+		switch {
+		case err != nil || bytes.Equal(old, next):
+			return err
+		case len(next) > maxBytes:
+			return fault.Permanentf("the record of the job's runs would have more than %d MiB: read fewer files in one run (--max-new-files), or write fewer parts", maxBytes>>20)
+		}
+		if err := r.Store.Swap(ctx, r.key(), old, next); err != nil {
+			return fmt.Errorf("write the record of the job's runs: %w", err)
+		}
+		return nil
+	})
+}
+
+// retryConflicts calls f again while it returns exec.ErrConflict.
+func retryConflicts(ctx context.Context, f func() error) error {
+	for tries := 1; ; tries++ {
+		if err := f(); !errors.Is(err, exec.ErrConflict) || tries == maxSwaps {
+			return err
+		}
+		if err := backoff.Sleep(ctx, backoff.Jitter(time.Duration(tries)*5*time.Millisecond)); err != nil {
+			return err
+		}
+	}
+}
+
+func (c *content) add(id Identity, g *plan.Graph) *Run {
+	c.Runs = append(c.Runs, &Run{Identity: id, Sinks: SinkKeys(g), Incremental: g.OnlyNew()})
+	return c.Runs[len(c.Runs)-1]
+}
+
+// held returns the run that a job holds, or nil.
+func (c *content) held(job string) *Run {
+	return c.find(func(r *Run) bool { return r.Holder != nil && r.Holder.Job == job })
+}
+
+func (c *content) find(matches func(*Run) bool) *Run {
+	if i := slices.IndexFunc(c.Runs, matches); i >= 0 {
+		return c.Runs[i]
+	}
+	return nil
+}
+
+// Unfinished reports whether the record has a run that has not finished its commit to the job's outputs.
+func (r Record) Unfinished(ctx context.Context) (bool, error) {
+	c, _, err := r.load(ctx)
+	return c.find(func(run *Run) bool { return run.PendingIn(Sinks(r.Graph)) }) != nil, err
+}
+
+// Store holds values by key: a dirstore.Folder, or the destination of a connector. An empty value is none.
+type Store interface {
+	fmt.Stringer
+	Load(ctx context.Context, key string) ([]byte, error)
+	// Swap replaces a value. It returns exec.ErrConflict if the value is not old, which must come from Load, and may
+	// return it if calls overlap.
+	Swap(ctx context.Context, key string, old, next []byte) error
+}

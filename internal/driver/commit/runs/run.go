@@ -1,0 +1,244 @@
+package runs
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"fletch/internal/base/coord/lease"
+	"fletch/internal/base/files/fileref"
+	"fletch/internal/base/files/ledger"
+	"fletch/internal/base/plan"
+)
+
+// Identity tells the runs of a job apart.
+type Identity struct {
+	Name      string `json:"name,omitempty"`
+	Args      string `json:"args"`      // as in plan.Graph
+	Submitted int64  `json:"submitted"` // likewise, of the first try
+}
+
+// Label returns what outputs store of the run of a job.
+func (id Identity) Label(job string) string {
+	return ledger.Run{Job: job, Name: id.Name, Args: id.Args}.Label()
+}
+
+// ID returns the value of --id that means the run.
+func (id Identity) ID() string { return ledger.Run{Name: id.Name, Submitted: id.Submitted}.ID() }
+
+// String names a run for people.
+func (id Identity) String() string {
+	if id.Name == "" {
+		return "an earlier run"
+	}
+	return "run " + id.Name
+}
+
+// Run is a run that is unfinished, or has to be remembered.
+type Run struct {
+	Identity
+	Sinks []string `json:"sinks"` // the keys of its outputs, in ascending order
+	// Incremental says that it has a position, so that no later run takes its place.
+	Incremental bool `json:"incremental,omitempty"`
+	// Unlisted says that no try has got past the listing.
+	Unlisted bool         `json:"unlisted,omitempty"`
+	Holder   *holder      `json:"holder,omitempty"`
+	Files    Files        `json:"files,omitempty"`
+	Outputs  []Output     `json:"outputs,omitempty"` // in the order of their commits
+	Follows  Predecessors `json:"follows,omitempty"`
+	// Inputs is plan.Location.Inputs of the try that has first decided to commit.
+	Inputs []byte `json:"inputs,omitempty"`
+	// Stays keeps a run that has succeeded, because its outputs would not keep a repetition from writing them: another command has completed a run
+	// without a name, or the run has skipped an output that a later one has replaced.
+	Stays bool `json:"stays,omitempty"`
+	// Stranded says that it has no name, and is kept only for outputs that its command has dropped.
+	Stranded bool `json:"stranded,omitempty"`
+	// Repair says that its latest try was one, so outputs that have the run's name may still lack that try's rows.
+	Repair plan.Repair `json:"repair,omitempty"`
+	// Fills has the keys of the gaps that its commits close.
+	Fills []string `json:"fills,omitempty"`
+}
+
+// Has reports whether a run has an output in one of the states.
+func (r *Run) Has(states ...State) bool {
+	return slices.ContainsFunc(r.Outputs, func(o Output) bool { return slices.Contains(states, o.State) })
+}
+
+// HasStaged reports whether a run has an output with an ID.
+func (r *Run) HasStaged(id string) bool {
+	return slices.ContainsFunc(r.Outputs, func(o Output) bool { return o.ID == id })
+}
+
+// IsPending reports whether a run has begun a commit that it has not finished. r may be nil.
+func (r *Run) IsPending() bool { return r != nil && slices.ContainsFunc(r.Outputs, Output.Pending) }
+
+// PendingIn reports whether a run has a pending output among some sinks.
+func (r *Run) PendingIn(sinks map[string]*plan.Node) bool {
+	return slices.ContainsFunc(r.Outputs, func(o Output) bool { return o.Pending() && sinks[o.Key] != nil })
+}
+
+// IsDecided reports whether a try of the run has decided to commit.
+func (r *Run) IsDecided() bool { return r.Has(Decided, Committing, Refused, Lost, Published) }
+
+// IsRepairing reports whether a repair of the run has left some outputs to be written.
+func (r *Run) IsRepairing() bool {
+	return r.Repair != "" && r.IsPending()
+}
+
+// IsNamedBy reports whether a job's --id means the run: it has that name, and the job's arguments or outputs.
+func (r *Run) IsNamedBy(g *plan.Graph) bool {
+	return r.Name == g.Run.ID && (r.Args == g.Args || slices.Equal(r.Sinks, SinkKeys(g)))
+}
+
+// Named returns the run that a job repairs or abandons, or nil. Its arguments and outputs may have changed since, and
+// each failed try with other ones has left a namesake. So a run with an unfinished commit comes first.
+func Named(g *plan.Graph, all []*Run) *Run {
+	isWritten := func(key string) bool { return Output{Key: key}.SinkIn(g) != nil }
+	var same, others []*Run
+	for _, r := range all {
+		shared := len(r.Sinks) - len(slices.DeleteFunc(slices.Clone(r.Sinks), isWritten))
+		switch {
+		case r.ID() != g.Run.ID:
+		case r.Args == g.Args:
+			same = append(same, r)
+		case shared > 0 && (r.Incremental || shared == min(len(r.Sinks), len(g.Sinks()))):
+			others = append(others, r)
+		}
+	}
+	found := slices.Concat(same, others)
+	if len(found) == 0 {
+		return nil
+	}
+	comesFirst := func(r *Run) bool {
+		return r.Args == g.Args && r.IsDecided() || r.Has(Decided, Committing, Refused, Lost)
+	}
+	return found[max(slices.IndexFunc(found, comesFirst), 0)]
+}
+
+// IsResumedBy reports whether a job's --resume means the run.
+func (r *Run) IsResumedBy(g *plan.Graph) bool {
+	return r.Name == "" && r.Args == g.Args && r.IsDecided() && (!r.Stranded || r.PendingIn(Sinks(g)))
+}
+
+// strand keeps --resume from continuing the runs that a job's command has left behind. Otherwise it would never write
+// anything again.
+func (c *content) strand(g *plan.Graph) {
+	for _, r := range c.Runs {
+		if r.Holder == nil && r.IsResumedBy(g) && r.IsPending() && !g.Run.Finishes {
+			r.Stranded = !r.PendingIn(Sinks(g))
+		}
+	}
+}
+
+// IsCompletedFor reports whether the run is one of a job's command that has no name, and another command has completed
+// it. The job may be its retry.
+func (r *Run) IsCompletedFor(g *plan.Graph) bool {
+	return r.Stays && r.Name == "" && r.Args == g.Args && !g.OnlyNew() && !g.Run.Finishes
+}
+
+// Output returns the run's decided output with a key. If it has none, the state is Begun. r may be nil.
+func (r *Run) Output(key string) Output {
+	for i := 0; r != nil && i < len(r.Outputs); i++ {
+		if o := r.Outputs[i]; o.Key == key && o.State != Begun {
+			return o
+		}
+	}
+	return Output{State: Begun}
+}
+
+// holder is the try that runs, or has died.
+type holder struct {
+	Job   string      `json:"job"`
+	Lease lease.Lease `json:"lease"` // its renewals have a key of their own, because the record may be large
+	Turns bool        `json:"turns,omitempty"`
+}
+
+// Output is what one try has begun in one output.
+type Output struct {
+	Key   string `json:"key"` // see Key
+	ID    string `json:"id"`  // under which it is staged
+	State State  `json:"state"`
+	Rows  int64  `json:"rows,omitempty"` // once it has no parts, for reports
+
+	// From the decision until it is published, these are the arguments of the commit.
+	Parts      []plan.Part  `json:"parts,omitempty"`
+	Quarantine []plan.Part  `json:"quarantine,omitempty"`
+	Consumes   []byte       `json:"consumes,omitempty"`
+	Update     *plan.Update `json:"update,omitempty"`
+	Inputs     []byte       `json:"inputs,omitempty"` // unless they are those of the run
+	Code       string       `json:"code,omitempty"`   // of the try, as in plan.RunSpec
+}
+
+// State is how far an output has come.
+type State string
+
+// The states of an output.
+const (
+	Begun      State = "begun"      // it will never be committed, unless its try decides that
+	Decided    State = "decided"    // it is not committed yet
+	Committing State = "committing" // it may be committed
+	Refused    State = "refused"    // the sink has refused its records
+	Lost       State = "lost"       // it is not committed, and can't be any more
+	Published  State = "published"
+)
+
+// Pending reports whether an output is decided, and not known to be published.
+func (o Output) Pending() bool { return o.State != Begun && o.State != Published }
+
+// protected reports whether what is staged for an output has to stay.
+func (o Output) protected() bool { return o.Pending() && o.State != Lost }
+
+// bare returns an output in a state that needs no arguments for a commit.
+func (o Output) bare(state State) Output {
+	return Output{Key: o.Key, ID: o.ID, State: state, Rows: o.Totals(0).Rows}
+}
+
+// Totals counts what is staged for a pending output.
+func (o Output) Totals(sink int) plan.StagedTotals {
+	t := plan.StagedTotals{Sink: sink, Rows: o.Rows}
+	for _, p := range o.Parts {
+		t.Parts += p.Count()
+		t.Rows += p.Rows
+		t.Bytes += p.Bytes
+	}
+	for _, p := range o.Quarantine {
+		t.Quarantined += p.Rows
+	}
+	return t
+}
+
+// Key identifies a sink in all tries: its destination, and its place among the sinks with that destination.
+func Key(g *plan.Graph, sink *plan.Node) string {
+	namesakes := slices.DeleteFunc(g.Sinks(), func(n *plan.Node) bool { return n.Destination() != sink.Destination() })
+	return fmt.Sprintf("%s%d/%d", destinationKey(sink), slices.IndexFunc(namesakes, func(n *plan.Node) bool { return n.ID == sink.ID })+1, len(namesakes))
+}
+
+// destinationKey returns the beginning of a sink's key, which itself begins with the hash of its path.
+func destinationKey(sink *plan.Node) string {
+	return fmt.Sprintf("%s.%x.", pathKey(sink), sink.Destination().Address)
+}
+
+func pathKey(sink *plan.Node) string { return hash(fileref.WithoutSingleWriter(sink.Sink.Path)) }
+
+// HasDestination reports whether the output is where a sink writes, whatever its place among its namesakes is.
+func (o Output) HasDestination(sink *plan.Node) bool {
+	return strings.HasPrefix(o.Key, destinationKey(sink))
+}
+
+// HasPath reports whether it has the path or name of a sink, whatever its address is.
+func (o Output) HasPath(sink *plan.Node) bool { return strings.HasPrefix(o.Key, pathKey(sink)) }
+
+// Sinks returns a job's sinks that outlive it, by key.
+func Sinks(g *plan.Graph) map[string]*plan.Node {
+	sinks := map[string]*plan.Node{}
+	for _, n := range g.Sinks() {
+		if n.Lasts() {
+			sinks[Key(g, n)] = n
+		}
+	}
+	return sinks
+}
+
+// SinkKeys returns their keys in order.
+func SinkKeys(g *plan.Graph) []string { return slices.Sorted(maps.Keys(Sinks(g))) }

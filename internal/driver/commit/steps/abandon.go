@@ -1,0 +1,272 @@
+package steps
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"fletch/fault"
+	"fletch/internal/base/auth/mask"
+	"fletch/internal/base/files/publish"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/commit/checkpoint"
+	"fletch/internal/driver/commit/runs"
+	"fletch/report"
+)
+
+// Abandoning a run is safe at any crash, and against a frozen try, because of its order:
+//
+//  1. The job becomes the run's holder, so no try can begin another commit.
+//  2. For each output, it removes what is staged, so a commit that has begun can't succeed any more. Only then it asks
+//     the output whether it has the rows. A sink removes nothing that it has committed, or may have.
+//  3. One write of the record gives up the commits and adds the gaps. Before that, a later job finds the staged rows
+//     lost, as after any other loss.
+
+// The states of a report.AbandonedOutput.
+const (
+	published = "published"
+	missing   = "missing"
+	unknown   = "unknown"
+)
+
+// outputTimeout is how long an output may take to answer, before it counts as unreachable.
+const outputTimeout = 2 * time.Minute
+
+var errDeclined = fault.Permanentf("nothing has changed, because the question was not answered with yes")
+
+// Abandon gives up the unfinished run that the job names. Without a name, it removes what unknown runs have left.
+// confirm is asked before anything is removed that can't be computed again. If it is nil or returns false, nothing
+// changes.
+func (j *Job) Abandon(ctx context.Context, confirm func(question string) bool) (report.Abandoned, error) {
+	if confirm == nil {
+		confirm = func(string) bool { return false }
+	}
+	if j.Graph.Run.ID == "" {
+		return j.abandonUnknown(ctx, confirm)
+	}
+	a := &abandoner{run: run{Job: j.reader(j.Graph.Run.ID)}, result: report.Abandoned{RunID: j.Graph.Run.ID}}
+	snapshot, err := a.watch(ctx)
+	if err != nil {
+		return a.result, err
+	}
+	if a.target = runs.Named(a.Graph, snapshot.Runs); a.target == nil {
+		err = a.repeat(ctx, snapshot.Gaps)
+		return a.result, err
+	}
+	if err := runs.CheckIdle(a.Graph, snapshot.Runs, snapshot.Dead, a.target); err != nil {
+		return a.result, err
+	}
+	if question := a.question(ctx); question != "" && !confirm(question) {
+		return a.result, errDeclined
+	}
+	if err := snapshot.Seize(ctx, a.target, j.Process); err != nil {
+		return a.result, err
+	}
+	err = a.giveUp(ctx)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
+	defer cancel()
+	return a.result, errors.Join(err, a.record.Release(ctx, err == nil && !a.keepsRun, a.cleaned, nil))
+}
+
+// abandoner holds the state of one call of Abandon.
+type abandoner struct {
+	run
+	target   *runs.Run
+	cleaned  []runs.Output
+	keepsRun bool // a retry can fill its gaps, and needs its time and its place before later runs
+	result   report.Abandoned
+}
+
+// watch returns the record, once it knows which holders are gone.
+func (a *abandoner) watch(ctx context.Context) (s runs.Snapshot, err error) {
+	if _, err := a.KeepTime(ctx); err != nil {
+		return s, err
+	}
+	if a.record, err = a.openRecord(ctx); err != nil || a.record == nil {
+		return s, err
+	}
+	s, err = a.record.Read(ctx)
+	if OfConnector(err) {
+		return s, fmt.Errorf("%v holds the record of the job's runs: if it is gone for good, so is the unfinished run. "+
+			"Then remove that output from the job, and redo what fletch runs list shows as missing: %w",
+			a.record.Store, err)
+	}
+	if err != nil || !s.Held() {
+		return s, err
+	}
+	return s.Watch(ctx, a.announce)
+}
+
+// repeat reports on a run that is already abandoned. An output may be reachable by now.
+func (a *abandoner) repeat(ctx context.Context, gaps []runs.Gap) error {
+	for _, gap := range gaps {
+		if gap.ID() == a.result.RunID {
+			a.target = &runs.Run{Identity: gap.Identity, Repair: gap.Repair, Outputs: []runs.Output{gap.Output}}
+			a.result.Outputs = append(a.result.Outputs, a.settleOutput(ctx, gap.Output.Key))
+		}
+	}
+	if a.target == nil {
+		return fault.Permanentf("job %s has no unfinished run %s with these outputs: fletch runs list shows its runs",
+			a.Graph.Job, a.result.RunID)
+	}
+	a.note("the run was already abandoned")
+	return nil
+}
+
+// keys returns those of the run's outputs, in the order of their commits.
+func (a *abandoner) keys() (keys []string) {
+	for _, o := range a.target.Outputs {
+		if !slices.Contains(keys, o.Key) {
+			keys = append(keys, o.Key)
+		}
+	}
+	for _, key := range a.target.Sinks {
+		n := runs.Output{Key: key}.SinkIn(a.Graph)
+		isSame := func(other string) bool { return n == runs.Output{Key: other}.SinkIn(a.Graph) }
+		if n != nil && !slices.ContainsFunc(keys, isSame) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+func (a *abandoner) giveUp(ctx context.Context) error {
+	keys := a.keys()
+	for _, key := range keys {
+		if err := a.record.Renew(ctx); err != nil {
+			return err
+		}
+		a.result.Outputs = append(a.result.Outputs, a.settleOutput(ctx, key))
+	}
+	if err := checkpoint.Discard(ctx, *a.Graph, a.target.Submitted); err != nil {
+		return err
+	}
+	gaps := a.gaps(keys)
+	if len(gaps) > 0 {
+		a.note("later runs go on, and warn of the missing rows until these are written")
+		a.keepsRun = !a.target.Incremental && a.target.Repair == ""
+	}
+	if err := context.Cause(ctx); err != nil { // an output may only have seemed unreachable
+		return err
+	}
+	return a.record.Abandon(ctx, gaps)
+}
+
+// settleOutput removes what the run has staged for an output, and says whether that has the run's rows.
+func (a *abandoner) settleOutput(ctx context.Context, key string) report.AbandonedOutput {
+	o := a.target.Output(key)
+	if o.Key = key; o.ID == "" { // an earlier call may have given up a commit that had happened
+		if i := slices.IndexFunc(a.target.Outputs, func(left runs.Output) bool { return left.Key == key }); i >= 0 {
+			o.ID = a.target.Outputs[i].ID
+		}
+	}
+	out := report.AbandonedOutput{State: recordedState(o)}
+	n := o.SinkIn(a.Graph)
+	if n == nil {
+		out.Error = "the job no longer has this output"
+		return out
+	}
+	ctx, cancel := context.WithTimeout(ctx, outputTimeout)
+	defer cancel()
+	out.Path = n.Sink.Path
+	state, err := "", a.discardAll(ctx, n, key)
+	if err == nil {
+		state, err = a.ask(ctx, n, o)
+	}
+	if out.State = cmp.Or(state, out.State); err != nil {
+		out.Error = mask.Own().Text(err.Error())
+	}
+	return out
+}
+
+// recordedState returns what the record says about an output that can't be asked. One that the run has not decided may
+// have its rows from an earlier try.
+func recordedState(o runs.Output) string {
+	states := map[runs.State]string{runs.Published: published, runs.Committing: unknown, runs.Begun: unknown}
+	return cmp.Or(states[o.State], missing)
+}
+
+func (a *abandoner) discardAll(ctx context.Context, n *plan.Node, key string) error {
+	for _, o := range a.target.Outputs {
+		if o.Key != key || o.ID == "" {
+			continue
+		}
+		if err := a.discard(ctx, n, o.ID); err != nil {
+			return err
+		}
+		a.cleaned = append(a.cleaned, o)
+	}
+	return nil
+}
+
+// ask returns the state of an output, or nothing if the output can't tell.
+func (a *abandoner) ask(ctx context.Context, n *plan.Node, o runs.Output) (state string, _ error) {
+	if n.WritesFiles() && o.ID != "" {
+		if has, err := publish.PublishedBy(ctx, n.Sink.Path, o.ID); err != nil {
+			return "", err
+		} else if has {
+			return published, nil
+		}
+	}
+	if !n.StoresState() || !n.WritesFiles() && a.target.Name == "" && !a.target.Incremental {
+		return "", nil
+	}
+	l, err := a.openLedger(ctx, n)
+	if err != nil {
+		return "", err
+	}
+	m, label := l.Manifest, a.target.Label(a.Graph.Job)
+	hasRun := slices.Contains(m.Runs, label) && (!n.Replaces() || m.Replacer == label) // or it is only superseded
+	switch {
+	case slices.Contains(m.Commits, o.ID), hasRun && a.target.Repair == "":
+		state = published
+	case len(m.Commits) > 0 || !n.WritesTable() || o.State == runs.Begun: // a table that was renamed looks empty
+		state = missing
+	case o.State == runs.Published:
+		state = unknown
+	}
+	return state, l.Close()
+}
+
+func (a *abandoner) has(state string) bool {
+	return slices.ContainsFunc(a.result.Outputs, func(o report.AbandonedOutput) bool { return o.State == state })
+}
+
+// gaps returns a gap for each output whose missing rows no later run is sure to write.
+func (a *abandoner) gaps(keys []string) (gaps []runs.Gap) {
+	r := a.target
+	switch changed := a.has(published) || a.has(unknown); {
+	case r.Repair != "" && (!changed || !r.IsDecided()):
+		a.note("the outputs keep the rows that they had before the %s", r.Repair)
+		return nil
+	case r.Repair != "":
+		a.note("the outputs that lack the %s keep their earlier rows", r.Repair)
+	case r.Incremental && r.Inputs == nil && r.IsDecided() && changed:
+		a.note("the run's input is not recorded, so later runs stop: run the job for each output alone, " +
+			"or rebuild the outputs")
+		return nil
+	case r.Incremental && !changed:
+		a.note("the run's input counts as new")
+	}
+	if !r.IsDecided() && (r.Incremental || r.Name == "") {
+		return nil
+	}
+	for i, out := range a.result.Outputs {
+		gap := r.Gap(keys[i], time.Now())
+		gap.Partial = a.has(published)
+		if out.State == unknown {
+			gap.Output.State = runs.Committing
+		}
+		if n := gap.Output.SinkIn(a.Graph); out.State != published && (n == nil || !n.Replaces()) {
+			gaps = append(gaps, gap)
+		}
+	}
+	return gaps
+}
+
+func (a *abandoner) note(format string, args ...any) {
+	a.result.Notes = append(a.result.Notes, fmt.Sprintf(format, args...))
+}

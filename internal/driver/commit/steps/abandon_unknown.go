@@ -1,0 +1,110 @@
+package steps
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"fletch/fault"
+	"fletch/internal/base/files/publish"
+	"fletch/internal/driver/commit/dirstore"
+	"fletch/internal/driver/commit/runs"
+	"fletch/report"
+)
+
+// leftover is something that holds up a job, and belongs to no run that it knows.
+type leftover struct {
+	what   string
+	remove func() error
+}
+
+// abandonUnknown is Abandon without a name.
+func (j *Job) abandonUnknown(ctx context.Context, confirm func(string) bool) (result report.Abandoned, _ error) {
+	result.Outputs = []report.AbandonedOutput{}
+	found, known, err := j.findLeftovers(ctx)
+	if err != nil {
+		return result, err
+	}
+	var names []string
+	if len(found) == 0 {
+		for _, r := range known {
+			names = append(names, r.ID())
+		}
+		if len(names) > 0 {
+			return result, fault.Permanentf("name the run to abandon (--id), one of: %s", strings.Join(names, ", "))
+		}
+		result.Notes = []string{"there is nothing to abandon"}
+		return result, nil
+	}
+	for _, l := range found {
+		names = append(names, l.what)
+	}
+	const question = "No run of this job accounts for %s. If that belongs to another job, it fails or loses its staged " +
+		"rows. Remove it?"
+	if !confirm(fmt.Sprintf(question, strings.Join(names, ", and "))) {
+		return result, errDeclined
+	}
+	for _, l := range found {
+		if err := l.remove(); err != nil {
+			return result, fmt.Errorf("remove %s: %w", l.what, err)
+		}
+		result.Notes = append(result.Notes, "removed "+l.what)
+	}
+	result.Notes = append(result.Notes, "fletch runs list shows whether an output lacks a run")
+	return result, nil
+}
+
+// findLeftovers also returns the runs of the record. It reads that last, so that it knows each reservation of a try.
+func (j *Job) findLeftovers(ctx context.Context) (found []leftover, known []*runs.Run, err error) {
+	if found, err = j.findDamagedTimes(ctx); err != nil {
+		return nil, nil, err
+	}
+	reserved := map[int][]string{}
+	for _, n := range j.Graph.Sinks() {
+		if n.WritesFiles() && n.Lasts() {
+			if reserved[n.ID], err = publish.Reservations(ctx, *n.Sink); err != nil {
+				return nil, nil, named(n, err)
+			}
+		}
+	}
+	var snapshot runs.Snapshot
+	record, err := j.reader("any").openRecord(ctx) // a job with a name has one wherever any has
+	if record != nil {
+		snapshot, err = record.Read(ctx)
+	}
+	if errors.Is(err, runs.ErrDamaged) {
+		snapshot.Runs = nil
+		reset := func() error { return record.Reset(ctx) }
+		found = append(found, leftover{"the unreadable record of the job's runs", reset})
+	} else if err != nil {
+		return nil, nil, err
+	}
+	for _, n := range j.Graph.Sinks() {
+		for _, id := range reserved[n.ID] {
+			if !slices.ContainsFunc(snapshot.Runs, func(r *runs.Run) bool { return r.HasStaged(id) }) {
+				what := fmt.Sprintf("what job %s has staged for %s", id, n.Sink.Path)
+				found = append(found, leftover{what, func() error { return publish.Revoke(id, *n.Sink) }})
+			}
+		}
+	}
+	return found, snapshot.Runs, nil
+}
+
+func (j *Job) findDamagedTimes(ctx context.Context) ([]leftover, error) {
+	if j.Graph.Run.TimesDir == "" {
+		return nil, nil
+	}
+	folder, err := dirstore.Open(ctx, j.Graph.Run.TimesDir)
+	if err != nil {
+		return nil, err
+	}
+	name := timesPrefix + timesHash(j.Graph.Job)
+	text, err := folder.Load(ctx, name)
+	if _, damage := parseTimes(text); err != nil || damage == nil {
+		return nil, err
+	}
+	reset := func() error { return folder.Swap(ctx, name, text, nil) }
+	return []leftover{{"the unreadable times of the job's runs", reset}}, nil
+}

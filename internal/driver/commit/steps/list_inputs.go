@@ -1,0 +1,207 @@
+package steps
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"fletch/fault"
+	"fletch/internal/base/files/jobinput"
+	"fletch/internal/base/files/ledger"
+	"fletch/internal/base/files/listing"
+	"fletch/internal/base/files/newfiles"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/commit/decide"
+	"fletch/internal/driver/commit/runs"
+)
+
+// roots returns the nodes at which stages begin. A source that leads to no sink is not among them, and keeps its
+// position.
+func (l *lister) roots() (nodes []*plan.Node) {
+	for i := range l.graph.Nodes {
+		if slices.ContainsFunc(l.stages, func(s plan.Stage) bool { return s.Root == i }) {
+			nodes = append(nodes, &l.graph.Nodes[i])
+		}
+	}
+	return nodes
+}
+
+// nameSources finds the names under which outputs know the sources with a position.
+func (l *lister) nameSources(context.Context) (err error) {
+	g, f := l.graph, &l.facts
+	f.Sources, f.Declared = nil, nil
+	for i := range g.Nodes {
+		if n := &g.Nodes[i]; n.HasPosition() {
+			if f.Declared = append(f.Declared, sourceName(n)); slices.Contains(l.roots(), n) {
+				f.Sources = append(f.Sources, decide.Source{Node: n, Name: sourceName(n)})
+			}
+		}
+	}
+	f.Roots, err = listing.Roots(g)
+	return err
+}
+
+func sourceName(n *plan.Node) string {
+	if n.Connector != nil {
+		return n.Connector.Name
+	}
+	return tableName(n)
+}
+
+// findLatest finds the present positions that --adopt may need.
+func (l *lister) findLatest(ctx context.Context) (err error) {
+	for i := 0; l.graph.Adopt && i < len(l.facts.Sources); i++ {
+		s, unknown, lost := &l.facts.Sources[i], false, false
+		for _, v := range l.facts.Ledgers {
+			unknown, lost = unknown || v.Positions[s.Name] == "", lost || v.Lost || len(v.Loads) > 0
+		}
+		if t := (&tableSource{Node: s.Node}); s.ReadsTable() && unknown {
+			err = l.listTable(ctx, t, "")
+			s.Latest = t.Snapshot
+		} else if !s.ReadsTable() && lost {
+			s.Latest, err = l.advanceToEnd(ctx, s.Node)
+		}
+		if err != nil {
+			return named(s.Node, err)
+		}
+	}
+	return nil
+}
+
+func (l *lister) advance(ctx context.Context, source *plan.Node, from string) (string, error) {
+	op := l.Program[source.ID]
+	return result(ctx, op, func() (string, error) { return op.Steps.Advance(ctx, from) })
+}
+
+// maxAdvances ends the search for the end of a source that grows all the time.
+const maxAdvances = 10_000
+
+// advanceToEnd returns the present position of a connector, which may advance in steps.
+func (l *lister) advanceToEnd(ctx context.Context, source *plan.Node) (at string, _ error) {
+	for range maxAdvances {
+		next, err := l.advance(ctx, source, at)
+		if err != nil || next == at {
+			return at, err
+		}
+		at = next
+	}
+	return "", fault.Permanentf("the job can't find the end of the source: pause its writers for this run")
+}
+
+// inputs lists the sources, decides what the job reads of them, and records that in the graph.
+func (l *lister) inputs(ctx context.Context) (map[int][]plan.Split, *plan.Progress, error) {
+	tables, err := l.listRanges(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	files, err := l.listFiles(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	if l.decision.Pinned != nil {
+		originals, err := files.SplitOriginals(ctx)
+		if err != nil {
+			return nil, nil, err
+		}
+		l.facts.Listing.Originals = runs.FilesOf(l.graph, originals, files.Positions())
+	}
+	if l.decision, err = decide.Decide(l.facts); err != nil {
+		return nil, nil, err
+	}
+	splits, err := files.Split(ctx, l.decision.Pinned != nil, l.decision.Files, tables)
+	if err != nil {
+		return nil, nil, err
+	}
+	progress, err := l.progress(ctx, files.Positions(), splits)
+	return splits, progress, err
+}
+
+// complete takes the place of inputs if the job computes nothing. A retry lists its files only to name those that it
+// leaves out, so they may be gone.
+func (l *lister) complete(ctx context.Context) (_ *plan.Progress, err error) {
+	if l.graph.Repair() != "" {
+		if err := l.checkStagedRepair(ctx); err != nil {
+			return nil, err
+		}
+	} else if l.decision.Pinned != nil {
+		if _, err = l.listFiles(ctx); err == nil {
+			l.decision, err = decide.Decide(l.facts)
+		}
+		if err != nil && fault.ClassOf(err) != fault.Permanent {
+			warning := "this job can't name the files that it leaves out: " + err.Error()
+			l.decision.Warnings = append(l.decision.Warnings, warning)
+		}
+	}
+	return l.progress(ctx, nil, nil)
+}
+
+// listRanges finds the ends of the ranges, and returns the files of the tables by source.
+func (l *lister) listRanges(ctx context.Context) (_ map[int][]plan.FileRange, err error) {
+	for _, s := range l.facts.Sources {
+		r := l.decision.Ranges[s.ID]
+		if !r.Pinned && s.Connector != nil {
+			if l.graph.Repair() == plan.Rebuild {
+				r.To, err = l.advanceToEnd(ctx, s.Node)
+			} else {
+				r.To, err = l.advance(ctx, s.Node, r.From)
+			}
+			if err != nil {
+				return nil, named(s.Node, err)
+			}
+		}
+		setFound(s.Node, plan.Found{From: r.From, To: r.To})
+	}
+	return l.listTables(ctx, l.roots())
+}
+
+func setFound(n *plan.Node, found plan.Found) {
+	n.Source = new(*n.Source) // the original belongs to the job
+	n.Source.Found = &found
+}
+
+// compared returns the sinks with whose positions the job's files are compared.
+func (l *lister) compared() []*plan.Node {
+	return slices.DeleteFunc(l.graph.Sinks(), func(n *plan.Node) bool {
+		v, computed := l.facts.Ledgers[n.ID], l.decision.Actions[n.ID] == decide.Compute
+		if v == nil || l.graph.OnlyNew() {
+			return v == nil || !computed && !l.decision.Partial
+		}
+		return !computed || !n.Appends() || len(v.FileRoots(l.graph.Job)) == 0
+	})
+}
+
+func (l *lister) listFiles(ctx context.Context) (*jobinput.Listing, error) {
+	g, d := l.graph, &l.decision
+	scope := jobinput.Scope{Request: newfiles.RequestOf(g), Roots: l.facts.Roots, Repairs: g.Repair() != ""}
+	scope.IsOriginal = d.Pinned.IsOriginal(g, d.Partial)
+	for _, n := range l.compared() {
+		var gaps []string
+		for _, gap := range d.Gaps[n.ID] {
+			gaps = append(gaps, gap.ID())
+		}
+		scope.Add(l.ledgers[n.ID], newfiles.Output{
+			Gaps:    gaps,
+			View:    l.facts.Ledgers[n.ID],
+			Key:     ledger.OutputKey(runs.Key(g, n)),
+			Upserts: !n.Appends(),
+			Done:    d.Actions[n.ID] != decide.Compute,
+		})
+	}
+	files, err := jobinput.List(ctx, g, l.stages, scope)
+	if err != nil {
+		return nil, err
+	}
+	listing := &decide.Listing{New: files.New()}
+	if l.facts.Listing = listing; l.kind() == "" && !g.KeepsRecord() && len(l.facts.Positions) == 0 {
+		return files, nil
+	}
+	listing.Loaded, listing.Late = files.Loaded()
+	for _, n := range l.roots() {
+		if n.Source != nil && !n.HasPosition() && (n.Connector != nil || n.ReadsTable() && n.Source.Found != nil) {
+			snapshot := cmp.Or(n.Source.Found, &plan.Found{}).To
+			in := ledger.Input{Name: sourceName(n), Version: snapshot, Use: ledger.Loaded}
+			listing.Loaded = append(listing.Loaded, in)
+		}
+	}
+	return files, nil
+}

@@ -1,0 +1,140 @@
+package steps
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"fletch/fault"
+	"fletch/internal/base/files/jobinput"
+	"fletch/internal/base/files/ledger"
+	"fletch/internal/base/files/newfiles"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/commit/decide"
+	"fletch/internal/driver/commit/repair"
+)
+
+func (l *lister) readHistories(ctx context.Context) (err error) {
+	if l.facts.Histories = nil; !l.facts.NeedsHistories() {
+		return nil
+	}
+	l.facts.Histories = map[int]*ledger.History{}
+	for _, sink := range slices.Sorted(maps.Keys(l.ledgers)) {
+		if l.facts.Histories[sink], err = l.ledgers[sink].History(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// repairInputs takes the place of inputs in a redo or a rebuild.
+func (l *lister) repairInputs(ctx context.Context) (map[int][]plan.Split, *plan.Progress, error) {
+	target := l.decision.Target
+	for _, o := range target.Outputs {
+		if err := l.checkRemoval(ctx, o.Node, target.Removal(o), "", nil); err != nil {
+			return nil, nil, cmp.Or(l.checkCurrent(ctx, o.Node, o.View.Commits), err)
+		}
+	}
+	tables, err := l.listRanges(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	files, err := l.listPresent(ctx)
+	if err == nil {
+		l.facts.Listing.Present.Upstreams, err = files.Upstreams(ctx, target.Inputs())
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	if l.decision, err = decide.Decide(l.facts); err != nil || l.graph.Adopt { // which gives up what seems to be gone
+		err = cmp.Or(l.checkUpstreamsUnchanged(ctx), err)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := l.narrow(ctx, files); err != nil {
+		return nil, nil, err
+	}
+	splits, err := files.Split(ctx, false, l.decision.Files, tables)
+	if err != nil {
+		return nil, nil, err
+	}
+	progress, err := l.progress(ctx, files.Positions(), splits)
+	return splits, progress, err
+}
+
+// checkUpstreamsUnchanged returns ledger.ErrOutdated if a job upstream has committed since the listing. Its ledger, which
+// is read afterwards, then has parts that seem to be gone.
+func (l *lister) checkUpstreamsUnchanged(ctx context.Context) error {
+	before := l.facts.Listing
+	if len(before.Present.Upstreams) == 0 {
+		return nil
+	}
+	defer func() { l.facts.Listing = before }()
+	if _, err := l.listPresent(ctx); err != nil {
+		return err
+	}
+	for _, u := range before.Present.Upstreams {
+		if !slices.Equal(before.Present.PartsOf(u), l.facts.Listing.Present.PartsOf(u)) {
+			return fmt.Errorf("%s: %w", u.Name, ledger.ErrOutdated)
+		}
+	}
+	return nil
+}
+
+// listPresent lists all files, including the consumed ones.
+func (l *lister) listPresent(ctx context.Context) (*jobinput.Listing, error) {
+	files, err := l.listFiles(ctx)
+	if err != nil {
+		return nil, err
+	}
+	present := repair.Listing{Roots: l.facts.Roots, Known: map[int][]bool{}, Damage: map[int]error{}}
+	present.Followed, present.Loaded = files.All()
+	for i, p := range files.Positions() {
+		sink := l.compared()[i].ID
+		present.Damage[sink] = p.Damage
+		if present.Known[sink], err = p.Has(present.Followed); err != nil {
+			return nil, err
+		}
+	}
+	for _, n := range l.roots() {
+		if n.Source != nil && (n.Connector != nil || n.ReadsTable()) {
+			snapshot := cmp.Or(n.Source.Found, &plan.Found{}).To
+			present.Tables = append(present.Tables, ledger.Input{Name: sourceName(n), Version: snapshot})
+		}
+	}
+	l.facts.Listing.Present = present
+	return files, nil
+}
+
+// narrow reduces the listing to the repair's choice, and completes the decision with the fingerprints of these files.
+func (l *lister) narrow(ctx context.Context, files *jobinput.Listing) error {
+	choice, listing := l.decision.Choice, l.facts.Listing
+	if err := files.Narrow(ctx, choice.Recorded, choice.Omitted); err != nil {
+		return err
+	}
+	listing.New = files.New()
+	listing.Loaded = slices.DeleteFunc(listing.Loaded, func(in ledger.Input) bool { return choice.Omitted[in.Name] })
+	l.decision.Files.Recorded = map[int]ledger.Input{}
+	for i, f := range listing.New.Files {
+		f.Use, f.Was = choice.Recorded[f.Name].Use, choice.Recorded[f.Name].Was
+		l.decision.Files.Recorded[i] = f.Input
+	}
+	if l.graph.Repair() == plan.Rebuild {
+		return newfiles.CheckCopies(listing.New, l.decision.Files)
+	}
+	return nil
+}
+
+// checkStagedRepair compares the present files with those of a repair that only lacks its commit. They may be gone.
+func (l *lister) checkStagedRepair(ctx context.Context) error {
+	_, err := l.listPresent(ctx)
+	if err == nil {
+		l.decision, err = decide.Decide(l.facts)
+	} else if fault.ClassOf(err) == fault.Permanent {
+		err = nil
+	}
+	return err
+}

@@ -1,0 +1,209 @@
+package steps
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"fletch/fault"
+	"fletch/internal/base/files/ledger"
+	"fletch/internal/base/files/publish"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/commit/checkpoint"
+	"fletch/internal/driver/commit/decide"
+	"fletch/internal/driver/commit/dirstore"
+	"fletch/internal/driver/commit/runs"
+)
+
+// lister gathers the facts for the decision of a job.
+type lister struct {
+	*Job
+	graph    *plan.Graph // a copy, which gets what is found
+	stages   []plan.Stage
+	ledgers  ledgers
+	facts    decide.Facts
+	decision decide.Decision
+	refused  bool // the job is no try of a run that the record should have
+
+	marks    map[int]string // of tables, by source: see exec.TableListing
+	applied  []string       // likewise
+	warnings []string       // of tables
+	gone     []string       // their pinned snapshots that can't be read any more
+}
+
+// newLister returns a lister whose ledgers the caller closes.
+func (j *Job) newLister() (_ *lister, err error) {
+	g := *j.Graph
+	g.Nodes = slices.Clone(g.Nodes)
+	l := &lister{Job: j, graph: &g, marks: map[int]string{}, facts: decide.Facts{Graph: &g, Command: commandOf(&g)}}
+	l.stages, err = j.Stages()
+	return l, err
+}
+
+// load decides what earlier tries have left to do. The search is nil if the job has no checkpoint directory.
+func (l *lister) load(ctx context.Context) (*checkpoint.Search, error) {
+	record, err := l.openRecord(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if record == nil {
+		return l.decideRun(ctx, nil)
+	}
+	snapshot, err := record.Read(ctx)
+	if err == nil {
+		if err := cmp.Or(snapshot.CheckUnused(), l.checkNotMoved(ctx, record)); err != nil {
+			return nil, err
+		}
+	}
+	if err == nil && snapshot.Held() {
+		// If the submitter has to make another job anyway, only that one watches the leases.
+		_, err = l.decideRun(ctx, &snapshot)
+		if errors.As(err, new(*plan.ResumeError)) || errors.As(err, new(*plan.UnfinishedError)) {
+			return nil, err
+		}
+		snapshot, err = snapshot.Watch(ctx, l.announce)
+	}
+	if l.unlessOptional(err) != nil {
+		return nil, err
+	}
+	return l.decideRun(ctx, &snapshot)
+}
+
+// decideRun is load with the record, or nil. It asks the outputs after that, because a holder may have committed while
+// it was watched.
+func (l *lister) decideRun(ctx context.Context, record *runs.Snapshot) (_ *checkpoint.Search, err error) {
+	if record != nil {
+		l.facts.Record, l.facts.Runs, l.facts.Dead = record.String(), record.Runs, record.Dead
+		l.facts.Gaps = record.Gaps
+	}
+	gathers := []func(context.Context) error{l.nameSources, l.viewLedgers, l.readHistories, l.findCommits, l.findLatest}
+	for _, gather := range gathers {
+		if err := gather(ctx); err != nil {
+			return nil, err
+		}
+	}
+	l.findPositions(ctx)
+	l.facts.Now = time.Now()
+	l.decision, err = decide.Decide(l.facts)
+	l.refused = !l.decision.Admitted && !errors.As(err, new(*plan.UnfinishedError))
+	if err != nil || l.graph.Checkpoints == nil {
+		return nil, err
+	}
+	var terms checkpoint.Terms
+	if d, run := &l.decision, l.graph.Run; record != nil {
+		terms.Fixed = run.ID != "" || run.Finishes || d.Retries
+		terms.Reread = run.ID != "" && !run.Resume && !d.Partial
+		if d.Retries {
+			terms.Resumes = d.Run.Submitted
+		}
+	}
+	return checkpoint.Load(ctx, l.ID, l.graph, terms)
+}
+
+func (l *lister) viewLedgers(ctx context.Context) (err error) {
+	if err := l.ledgers.close(); err != nil {
+		return err
+	}
+	if l.ledgers, err = l.openLedgers(ctx); err != nil {
+		return err
+	}
+	roots := slices.Clone(l.facts.Roots)
+	for _, s := range l.facts.Sources {
+		roots = append(roots, plan.Root{Job: l.graph.Job, Path: plan.ConnectorRoot + s.Name})
+	}
+	l.facts.Ledgers = map[int]*ledger.View{}
+	for _, sink := range slices.Sorted(maps.Keys(l.ledgers)) {
+		if l.facts.Ledgers[sink], err = l.ledgers[sink].View(ctx, l.facts.Command, roots); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// findPositions asks the tables that the job refreshes. Without a name, that only serves a warning, so the job need not
+// be allowed to read their state.
+func (l *lister) findPositions(ctx context.Context) {
+	l.facts.Positions = map[int][]plan.Root{}
+	for _, n := range l.graph.Sinks() {
+		if !decide.Refreshes(l.graph, n) {
+			continue
+		}
+		store := connectorStore{l.Program[n.ID].In(l.Graph)}
+		if v := l.facts.Ledgers[n.ID]; v != nil {
+			l.facts.Positions[n.ID] = v.Roots
+		} else if state, err := store.State(ctx); err == nil && len(state.Roots) > 0 {
+			l.facts.Positions[n.ID] = state.Roots
+		}
+	}
+}
+
+// findCommits asks the directories about the decided outputs of runs without a name.
+func (l *lister) findCommits(ctx context.Context) (err error) {
+	l.facts.Committed = map[string]bool{}
+	sinks := runs.Sinks(l.graph)
+	for _, run := range l.facts.Runs {
+		for _, o := range run.Outputs {
+			if n := sinks[o.Key]; err == nil && run.Name == "" && o.State != runs.Begun && n != nil && n.WritesFiles() {
+				l.facts.Committed[o.ID], err = publish.PublishedBy(ctx, n.Sink.Path, o.ID)
+			}
+		}
+	}
+	return err
+}
+
+// checkNotMoved returns an error if the default place of the record has changed with the job's outputs, and the old one
+// has an unfinished commit.
+func (l *lister) checkNotMoved(ctx context.Context, record *runs.Record) error {
+	g := l.graph
+	if g.Run.Dir != g.DefaultCheckpoints() {
+		return nil
+	}
+	unfinished := func(store runs.Store) bool {
+		found, err := runs.Record{Store: store, Graph: g}.Unfinished(ctx)
+		return found && err == nil // the job need not be allowed to read there
+	}
+	for _, dir := range g.BesideOutputs() {
+		if folder, err := dirstore.Open(ctx, dir); err == nil && dir != g.Run.Dir && unfinished(folder) {
+			return fault.Permanentf("an earlier run has not finished its commit, and has its record beside another output: "+
+				"add --checkpoints %s", folder)
+		}
+	}
+	own, inConnector := record.Store.(connectorStore)
+	for _, store := range l.connectorStores() {
+		if g.TakesTurns() && (!inConnector || store.(connectorStore).op.ID != own.op.ID) && unfinished(store) {
+			return fault.Permanentf("an earlier run has not finished its commit, and has its record in %s, which was its "+
+				"first output: undo the change of the job's outputs until it has", store)
+		}
+	}
+	return nil
+}
+
+// noteFailure records a run with a name whose listing has failed.
+func (l *lister) noteFailure(ctx context.Context) {
+	run := l.graph.Run
+	isNamedTry := run.ID != "" && !run.Finishes && l.graph.Repair() == ""
+	if !isNamedTry || l.refused || l.ReadOnly {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
+	defer cancel()
+	if record, err := l.openRecord(ctx); err == nil {
+		record.Note(ctx, l.decision.Try) //nolint:errcheck // the next try can record the run
+	}
+}
+
+// announceAfter is how long a lease is watched before the user is told.
+const announceAfter = time.Second
+
+// announce says that the job waits for the lease of another one, unless stop is called soon.
+func (j *Job) announce(holder string) (stop func() bool) {
+	return time.AfterFunc(announceAfter, func() {
+		if j.Waiting != nil {
+			j.Waiting(fmt.Sprintf("to see whether job %s is still running, or its lease expires", holder))
+		}
+	}).Stop
+}

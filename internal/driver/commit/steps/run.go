@@ -1,0 +1,250 @@
+package steps
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"fletch/fault"
+	"fletch/internal/base/diag/failpoint"
+	"fletch/internal/base/files/provider"
+	"fletch/internal/base/files/publish"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/commit/dirstore"
+	"fletch/internal/driver/commit/runs"
+)
+
+// try is what the list step has chosen for the other steps. It travels as plan.Progress.State.
+type try struct {
+	runs.Try
+	Inherited []int                `json:"inherited,omitempty"` // the sinks with decide.Complete
+	Updates   map[int]*plan.Update `json:"updates,omitempty"`   // by sink
+	Bases     map[int][]byte       `json:"bases,omitempty"`     // by sink: see consumed.Rebase
+	// Supersedes is that of decide.Decision.
+	Supersedes []string `json:"supersedes,omitempty"`
+}
+
+// run is a job in one of its steps after the listing.
+type run struct {
+	*Job
+	try
+	files  runs.Files // see openWithFiles
+	inputs []byte
+	record *runs.Record // nil if the job keeps none, or if this process lacks the connector that stores it
+}
+
+func (j *Job) open(ctx context.Context) (r *run, err error) {
+	r = &run{Job: j}
+	if j.Graph.Run.Progress == nil {
+		return r, nil
+	}
+	if err := json.Unmarshal([]byte(j.Graph.Run.Progress.State), &r.try); err != nil {
+		return nil, fault.Permanentf("what the listing has found of the job's runs can't be read: %w", err)
+	}
+	r.record, err = j.openRecord(ctx)
+	return r, err
+}
+
+// openWithFiles is open for the steps that need what the job reads, which may be large.
+func (j *Job) openWithFiles(ctx context.Context) (*run, error) {
+	r, err := j.open(ctx)
+	if err != nil || j.Graph.Run.Progress == nil {
+		return r, err
+	}
+	r.files, r.inputs, err = runs.DecodeFiles(j.Graph.Run.Progress.Files)
+	return r, err
+}
+
+// openRecord returns the record of the job's runs, or nil: see run.
+func (j *Job) openRecord(ctx context.Context) (*runs.Record, error) {
+	g := j.Graph
+	if !g.KeepsRecord() || g.Run.Dir == "" && j.Program == nil {
+		return nil, nil
+	}
+	if g.Run.Dir == "" {
+		sinks := g.Sinks()
+		first := sinks[slices.IndexFunc(sinks, (*plan.Node).StoresState)]
+		if first.Connector == nil {
+			return nil, j.unlessOptional(fault.Permanentf("the record of the job's runs can't be beside %s: name a directory for it (--checkpoints)", first.Sink.Path))
+		}
+		return &runs.Record{Store: connectorStore{j.Program[first.ID].In(g)}, Graph: g, Job: j.ID}, nil
+	}
+	folder, err := dirstore.Open(ctx, g.Run.Dir)
+	if err != nil {
+		return nil, j.unlessOptional(err)
+	}
+	folder.Folder = provider.NoMoreReadable(folder.Folder, g.Outputs())
+	return &runs.Record{Store: folder, Graph: g, Job: j.ID}, nil
+}
+
+// optional reports whether the job works without a record. Its user has asked for none, and may not have allowed it to write there.
+func (j *Job) optional() bool { return !j.Graph.TakesTurns() && !j.Graph.Resumable() }
+
+// unlessOptional drops an error which says that the job can't have a record, if it works without one.
+func (j *Job) unlessOptional(err error) error {
+	if j.optional() && fault.ClassOf(err) == fault.Permanent && !errors.Is(err, runs.ErrDamaged) && !errors.As(err, new(*plan.BusyError)) {
+		return nil
+	}
+	return err
+}
+
+// own returns the outputs of the record that the job begins.
+func (r *run) own() (outputs []runs.Output) {
+	for _, n := range r.Graph.CommitOrder() {
+		if n.Lasts() && r.Graph.Commits(n.ID) {
+			outputs = append(outputs, runs.Output{Key: runs.Key(r.Graph, n), ID: r.outputID(n), State: runs.Begun})
+		}
+	}
+	return outputs
+}
+
+// sinkOf returns the job's sink for an output of the record, or nil.
+func (r *run) sinkOf(o runs.Output) *plan.Node {
+	for _, n := range r.Graph.Sinks() {
+		if runs.Key(r.Graph, n) == o.Key {
+			return n
+		}
+	}
+	return nil
+}
+
+// claim makes the job the holder of its run, and removes what earlier tries have staged in vain.
+func (r *run) claim(ctx context.Context) error {
+	for _, id := range slices.Sorted(maps.Keys(r.Fences)) {
+		n := &r.Graph.Nodes[r.Fences[id]]
+		if published, err := r.fence(ctx, n, id); err != nil {
+			return err
+		} else if published {
+			return runs.ErrOutdated
+		}
+	}
+	left, err := r.record.Claim(ctx, r.Try, r.files, r.own(), r.Process)
+	if err != nil {
+		return r.unlessOptional(err)
+	}
+	failpoint.Pass(failpoint.RunClaimed)
+	for _, o := range left {
+		if err := r.discard(ctx, r.sinkOf(o), o.ID); err != nil {
+			return fmt.Errorf("remove what an earlier try has staged: %w", err)
+		}
+	}
+	return r.record.Forget(ctx, left)
+}
+
+// fence removes what is staged in an output of files under an ID, and then reports whether it was published.
+func (r *run) fence(ctx context.Context, n *plan.Node, id string) (published bool, err error) {
+	if err := r.discard(ctx, n, id); err != nil {
+		return false, err
+	}
+	return publish.PublishedBy(ctx, n.Sink.Path, id)
+}
+
+// discard removes what is staged under an ID. That may be of a try that is only frozen.
+func (r *run) discard(ctx context.Context, n *plan.Node, id string) error {
+	if n.WritesFiles() && id != r.outputID(n) {
+		if _, onDisk := publish.Directory(n.Sink.Path); onDisk { // also what a process has left that died while it began the output
+			defer publish.SweepOutput(n.Sink.Path)
+		}
+		return named(n, publish.Revoke(id, *n.Sink))
+	}
+	return named(n, r.sinkAs(n, id, *n.Sink).Cleanup(ctx))
+}
+
+// hold returns how the job holds its outputs from its decision on. A single output has no other one to agree with, so it can be computed again.
+// Pinning it would block other jobs until the run is repeated, and for good if the record is gone.
+func (r *run) hold() Hold {
+	if len(r.Graph.Sinks()) == 1 {
+		return Kept
+	}
+	return Pinned
+}
+
+// decide makes the job's staged outputs durable, and records the decision to commit them. It returns the run's decided outputs by sink, or nil if
+// the job has no record.
+func (r *run) decide(ctx context.Context, parts, quarantine map[int][]plan.Part) (map[int]runs.Output, error) {
+	own := r.own()
+	undecided, held, err := r.record.Undecided(ctx, own)
+	if err != nil || !held && r.optional() {
+		return nil, r.unlessOptional(err)
+	}
+	for i := 0; undecided && i < len(own); i++ {
+		n := r.sinkOf(own[i])
+		to := r.location(n)
+		own[i].Parts, own[i].Quarantine, own[i].Consumes, own[i].Update = parts[n.ID], quarantine[n.ID], []byte(to.Consumes), to.Update
+		own[i].Inputs = r.inputs
+		failed := r.checkStaged(ctx, n, parts[n.ID])
+		if failed == nil {
+			failed = named(n, r.sink(n).Renew(ctx, r.hold()))
+		}
+		if failed != nil {
+			if undecided, _, err = r.record.Undecided(ctx, own); undecided || err != nil { // or else an overlapping try has gone on to publish it
+				return nil, failed
+			}
+		}
+	}
+	if err := failpoint.Check(failpoint.RunDeciding); err != nil {
+		return nil, err
+	}
+	all, err := r.record.Decide(ctx, own)
+	if err != nil {
+		return nil, err
+	}
+	decided := map[int]runs.Output{}
+	for _, o := range all {
+		if n := r.sinkOf(o); n != nil {
+			decided[n.ID] = o
+		}
+	}
+	return decided, failpoint.Check(failpoint.RunDecided)
+}
+
+// settle brings the record up to date when the job has ended, and withdraws a decision of which nothing can be committed. uncommitted is as in Tries.
+func (r *run) settle(ctx context.Context, succeeded bool, uncommitted int) error {
+	order := r.commitOrder()
+	decided, err := r.record.Decided(ctx)
+	if err != nil {
+		return err
+	}
+	refused, abandoned := false, len(decided) > 0
+	for i, o := range decided {
+		n := r.sinkOf(o)
+		at, state := slices.Index(order, n), o.State
+		switch {
+		case at < 0 || state == runs.Published:
+		case succeeded:
+			state = runs.Published
+		case n.WritesFiles() && i == 0 && (state == runs.Refused || r.optional() && o.ID == r.outputID(n) || r.mayBeEvicted(n, o)):
+			published, err := r.fence(ctx, n, o.ID) // a try that has not answered may still be at work
+			if state = runs.Lost; err != nil {
+				return err
+			} else if published {
+				state = runs.Published
+			}
+		case state == runs.Committing && at >= len(order)-uncommitted && !slices.Contains(r.InDoubt, o.ID):
+			state = runs.Decided
+			refused = refused || o.ID == r.outputID(n) // it has rolled back until it was cancelled
+		}
+		if state != o.State {
+			if err := r.record.Mark(ctx, o.ID, state); err != nil {
+				return err
+			}
+		}
+		refused = refused || state == runs.Refused || state == runs.Lost
+		abandoned = abandoned && state != runs.Published && state != runs.Committing
+	}
+	if refused && abandoned {
+		return r.record.Withdraw(ctx)
+	}
+	return nil
+}
+
+// mayBeEvicted reports whether a cluster gives up an earlier try's output that it has failed to commit. Its commit never finds that lost, because a
+// worker can't tell a takeover from a file system that it lacks. For the same reason, computing the output again must not be able to double records.
+func (r *run) mayBeEvicted(n *plan.Node, o runs.Output) bool {
+	_, onDisk := publish.Directory(n.Sink.Path)
+	return onDisk && r.Process == "" && r.hold() == Kept && o.State == runs.Committing && o.ID != r.outputID(n) &&
+		(r.Graph.TakesTurns() || r.Graph.OnlyNew() || !n.Appends())
+}
