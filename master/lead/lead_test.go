@@ -141,6 +141,17 @@ func TestOversizedEnds(t *testing.T) {
 	}
 }
 
+// TestOversizedPlan has more tasks than an entry of the log can hold. Another try would be refused as well.
+func TestOversizedPlan(t *testing.T) {
+	w := newWorld(t)
+	w.connect(&api.Hello{Id: "w1", Slots: 1})
+	w.limited = true
+	w.submit("a", entryBytes/10, state.Settings{})
+	if j := w.job("a"); j.Status != state.Failed || !strings.Contains(fmt.Sprint(j.Err()), "can't continue: too large") {
+		t.Errorf("the job is %s: %v", j.Status, j.Err())
+	}
+}
+
 // TestLostAsItComesBack connects a worker while it is being declared lost. It has to drop what it has.
 func TestLostAsItComesBack(t *testing.T) {
 	w := newWorld(t)

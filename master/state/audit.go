@@ -42,7 +42,8 @@ func (m *Machine) note(e AuditEntry) {
 	m.audit = append(slices.Clone(m.audit[max(len(m.audit)+1-maxAudit, 0):]), e)
 }
 
-// noteAboutJob adds an entry about a job. It makes room as history.add does, so that a flood of jobs does not erase what others have done.
+// noteAboutJob adds an entry about a job. It makes room as history.add does, so that a flood of jobs does
+// not erase what others have done.
 func (m *Machine) noteAboutJob(e AuditEntry) {
 	if len(m.audit) == maxAudit && e.At.Sub(m.audit[0].At) < protectedFor && !slices.Contains(m.audit, e) {
 		i := evictee(m.audit, func(old AuditEntry) (string, int64) { return withoutAddress(old.User), 1 })

@@ -168,9 +168,6 @@ type Job struct {
 // Name returns the name that the author gave the job.
 func (j *Job) Name() string { return j.Graph.Job }
 
-// Quarantines reports whether the job may skip records on which it fails.
-func (j *Job) Quarantines() bool { return j.Settings.MaxFailedRecords > 0 }
-
 // Err returns why the job failed or was cancelled, with its class; nil otherwise.
 func (j *Job) Err() error {
 	if j.Failure == nil {

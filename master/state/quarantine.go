@@ -147,7 +147,8 @@ func (j *Job) quarantine(c *Commit) *Job {
 	return after.note(c.At, "the first record was set aside: "+line) // replicated state, so it can't be reworded
 }
 
-// tooManyFailed returns the error of the job. Like the texts of events, it is replicated state, so all masters must word it alike.
+// tooManyFailed returns the error of the job. Like the texts of events, it is replicated state, so all masters
+// must word it alike.
 func (j *Job) tooManyFailed() string {
 	var first []string
 	for i := range j.Quarantined[:min(len(j.Quarantined), shownFailed)] {

@@ -299,7 +299,7 @@ var table = []file{
 		{"a damaged entry of the log", `if «len(log.Extensions) != crc32.Size || binary.LittleEndian.Uint32(log.Extensions) != checksumOf(log)» {`, "false", "TestEveryFlippedByteIsFound"},
 	}},
 	{"master/internal/replica/entry.go", []safeguard{
-		{"an entry of a newer version", `if v := entry[0]; «v != entryVersion» {`, "false", "TestDecodeEntryRefuses"},
+		{"an entry of a newer version", `if v := entry[0]; «v != entryVersion && v != oldFormat» {`, "false", "TestDecodeEntryRefuses"},
 		{"a damaged command", `if «crc32.Checksum(entry[entryHeader:], castagnoli) != binary.LittleEndian.Uint32(entry[1:])» {`, "false", "TestDecodeEntryRefuses"},
 	}},
 	{"master/internal/replica/log_store.go", []safeguard{

@@ -136,8 +136,8 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 		return state.Register{Worker: r.GetWorker(), Incarnation: r.GetIncarnation(), Address: r.GetAddress(), At: at}, nil
 	case *api.LogCommand_Lose_:
 		return state.Lose{
-			Worker: c.Lose.GetWorker(), Epoch: c.Lose.GetEpoch(), Reason: c.Lose.GetReason(), Drained: c.Lose.GetDrained(),
-			At: at, Running: running(c.Lose.GetRunning()),
+			Worker: c.Lose.GetWorker(), Epoch: c.Lose.GetEpoch(), Reason: c.Lose.GetReason(),
+			Drained: c.Lose.GetDrained(), At: at, Running: running(c.Lose.GetRunning()),
 		}, nil
 	case *api.LogCommand_Note_:
 		n := c.Note

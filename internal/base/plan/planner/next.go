@@ -58,19 +58,6 @@ func skippedTransfers(s *plan.Stage, filtersJoin bool, f *plan.Facts) (skipped u
 	return skipped
 }
 
-// Tasks returns the tasks of what Next has returned, each with its split.
-func Tasks(stages []plan.Spec, splits map[int][]plan.Split, divisions []plan.Division) (tasks []plan.Task, err error) {
-	for i := range divisions {
-		s := &stages[divisions[i].Stage]
-		more, err := divisions[i].Tasks(s, splits[s.Root])
-		if err != nil {
-			return nil, err
-		}
-		tasks = append(tasks, more...)
-	}
-	return tasks, nil
-}
-
 // dueStages returns the stages that get their tasks now, and those to skip.
 func dueStages(stages []plan.Spec, f plan.Facts) (due []*plan.Spec, skip []int) {
 	f.Complete = append(slices.Clone(f.Complete), make([]bool, max(0, len(stages)-len(f.Complete)))...)

@@ -183,10 +183,23 @@ func next(g *plan.Graph, stages []plan.Stage, facts plan.Facts) ([]plan.Task, []
 	if err != nil {
 		return nil, nil, err
 	}
-	tasks, err := Tasks(p.Stages, facts.Splits, divisions)
+	tasks, err := tasksOf(p.Stages, facts.Splits, divisions)
 	return tasks, skip, err
 }
 
 func explain(g *plan.Graph, stages []plan.Stage, facts plan.Facts) string {
 	return Explain(g, rules.describe(Job{Graph: g, Facts: facts}, stages, nil), facts)
+}
+
+// tasksOf returns the tasks of what Next has returned, each with its split.
+func tasksOf(stages []plan.Spec, splits map[int][]plan.Split, divisions []plan.Division) (tasks []plan.Task, err error) {
+	for i := range divisions {
+		s := &stages[divisions[i].Stage]
+		more, err := divisions[i].Tasks(s, splits[s.Root])
+		if err != nil {
+			return nil, err
+		}
+		tasks = append(tasks, more...)
+	}
+	return tasks, nil
 }

@@ -55,7 +55,9 @@ func (r *Reader) Command(m *api.LogCommand, machine *state.Machine) (*api.LogCom
 	return m, nil
 }
 
-func (r *Reader) submitWithoutPlan(m *api.LogCommand_Submit, at int64, machine *state.Machine) (*api.LogCommand, error) {
+func (r *Reader) submitWithoutPlan(
+	m *api.LogCommand_Submit, at int64, machine *state.Machine,
+) (*api.LogCommand, error) {
 	if r.byID[m.GetId()] != nil || machine.Job(m.GetId()) != nil {
 		return nil, nil // it was sent again
 	}

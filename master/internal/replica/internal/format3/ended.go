@@ -139,7 +139,9 @@ func (j *job) compactLoops() (specs []plan.LoopSpec, err error) {
 func (j *job) compactQuarantine() {
 	var counts []*api.SnapshotRecord_Quarantined
 	for _, q := range j.record.GetQuarantined() {
-		i := slices.IndexFunc(counts, func(c *api.SnapshotRecord_Quarantined) bool { return c.GetStage() == q.GetStage() })
+		i := slices.IndexFunc(counts, func(c *api.SnapshotRecord_Quarantined) bool {
+			return c.GetStage() == q.GetStage()
+		})
 		if i < 0 {
 			i = len(counts)
 			count := &api.Quarantine{Part: &api.Part{}, Lost: q.GetQuarantine().GetLost()}

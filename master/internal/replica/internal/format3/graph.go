@@ -4,9 +4,6 @@ import (
 	"cmp"
 	"strings"
 
-	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/types/known/emptypb"
-
 	"fletch/internal/base/plan"
 	"fletch/internal/cluster/api"
 )
@@ -54,8 +51,4 @@ func roleByName(n *api.Node) plan.Role {
 // graphOmitEmpty is the field by which a program of 1.3 or later says that it leaves empty parts out of its outputs.
 const graphOmitEmpty = 6
 
-func omitsEmpty(g *api.Graph) bool {
-	encoded, err := proto.Marshal(g)
-	var fields emptypb.Empty // to which every field is unknown
-	return err == nil && proto.Unmarshal(encoded, &fields) == nil && len(oldField(&fields, graphOmitEmpty)) > 0
-}
+func omitsEmpty(g *api.Graph) bool { return len(oldField(g, graphOmitEmpty)) > 0 }

@@ -192,11 +192,11 @@ func (j *job) fail(m *api.LogCommand_Fail, at int64) {
 	}
 	times := s.blame(t, why)
 	line, _, _ := strings.Cut(m.GetMessage(), "\n")
-	j.note(at, fmt.Sprintf("an attempt of stage %d, task %d failed on %s: %s", id.GetStage(), id.GetTask(), why.Worker, line))
+	what := fmt.Sprintf("stage %d, task %d", id.GetStage(), id.GetTask())
+	j.note(at, fmt.Sprintf("an attempt of %s failed on %s: %s", what, why.GetWorker(), line))
 	if times < limit && len(m.GetRunning()) == 0 { // a leader lists the running attempts only if the job ends
 		return
 	}
-	what := fmt.Sprintf("stage %d, task %d", id.GetStage(), id.GetTask())
 	if times > 1 {
 		what += fmt.Sprintf(" failed %d times, the last time", times)
 	}

@@ -82,8 +82,9 @@ func stageFrom(g *plan.Graph, root int, live map[int]bool) plan.Stage {
 	s := plan.Stage{Root: root, Nodes: []int{root}}
 	for id := root + 1; id < len(g.Nodes); id++ {
 		n := &g.Nodes[id]
+		follows := slices.ContainsFunc(n.Inputs, func(input int) bool { return slices.Contains(s.Nodes, input) })
 		switch {
-		case !live[id] || !slices.ContainsFunc(n.Inputs, func(input int) bool { return slices.Contains(s.Nodes, input) }):
+		case !live[id] || !follows:
 		case n.Kind == plan.Narrow:
 			s.Nodes = append(s.Nodes, id)
 		default:

@@ -24,7 +24,8 @@ func (r *Reader) Record(m *api.SnapshotRecord) (*api.SnapshotRecord, error) {
 	switch c := m.GetRecord().(type) {
 	case *api.SnapshotRecord_Job_:
 		return r.job(m, c.Job)
-	case *api.SnapshotRecord_Splits, *api.SnapshotRecord_Stage_, *api.SnapshotRecord_Tasks_, *api.SnapshotRecord_Exchange_:
+	case *api.SnapshotRecord_Splits, *api.SnapshotRecord_Stage_,
+		*api.SnapshotRecord_Tasks_, *api.SnapshotRecord_Exchange_:
 		if r.current != nil {
 			return nil, r.current.load(m)
 		}
