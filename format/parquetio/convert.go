@@ -54,7 +54,7 @@ func storedType(n *parquet.Node) cast.Type {
 	case l.Kind == parquet.Decimal && isInteger:
 		t.Kind, t.Scale = cast.Decimal, l.Scale
 	case l.Kind == parquet.Decimal && isBytes:
-		// Some files have a digit more than they declare, and released versions read those values.
+		// Some files have a digit more than they declare, and those values are read.
 		t.Kind, t.Scale, t.Trusted = cast.BigEndianDecimal, l.Scale, l.Precision <= exact.Digits
 	case l.Kind == parquet.Date && n.Type == parquet.Int32:
 		t.Kind = cast.Date

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// Variable lists the variables of a job's process that hold secrets, separated by commas. It does not begin with FLETCH_, because older
-	// programs warn of such variables if they don't know them.
+	// Variable lists the variables of a job's process that hold secrets, separated by commas.
+	// It does not begin with FLETCH_, because it is no setting.
 	Variable = "_FLETCH_SECRETS"
 	// OutputsVariable is set if fletch run masks a job's standard output and error. Its value is the descriptor of the
 	// real standard output, and the next one is the real standard error.
