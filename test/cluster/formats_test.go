@@ -15,7 +15,7 @@ import (
 func TestFormats(t *testing.T) {
 	t.Parallel()
 	job := plugin(t, "formats")
-	c := fletch.Cluster(t, size)
+	c := ownCluster(t)
 	dir := t.TempDir()
 	c.Run(t, 0, "submit", "--quiet", job, "--output", dir+"/table")
 	for _, format := range []string{"csv", "json", "arrow", "parquet"} {
@@ -57,7 +57,7 @@ func TestPoolIsReleased(t *testing.T) {
 // TestGoTypes takes structs with pointers, maps, tags, methods and a codec from JSON through a shuffle to Parquet, and back to the same JSON.
 func TestGoTypes(t *testing.T) {
 	t.Parallel()
-	job, c, dir := plugin(t, "service"), fletch.Cluster(t, size), t.TempDir()
+	job, c, dir := plugin(t, "service"), sharedCluster(t), t.TempDir()
 	var want []byte
 	for n := range 5000 {
 		rest := `"labels":null,"payload":null,"cause":null`

@@ -68,7 +68,7 @@ func whole(t *testing.T, dir string) string {
 // TestDirectories kills the executors of a job that writes a directory for each digit.
 func TestDirectories(t *testing.T) {
 	t.Parallel()
-	c := fletch.Cluster(t, size)
+	c := ownCluster(t)
 	dir := t.TempDir()
 	id := c.Detach(t, "--single-attempts", plugin(t, "unruly"), "--directories", "--wait", dir+"/free", "--output", dir+"/out")
 	harness.Eventually(t, "the job is half done", func() bool { return halfDone(c.Job(t, id)) })

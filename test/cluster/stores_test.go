@@ -95,9 +95,7 @@ func TestStoreIgnoresConditions(t *testing.T) {
 		}
 	}))
 	t.Cleanup(proxy.Close)
-	within := size
-	within.Environment = store.Environment
-	c := fletch.Cluster(t, within)
+	c := ownCluster(t, store.Environment...)
 	for _, command := range []string{"run", "submit"} {
 		output := "s3://" + store.Bucket + "/" + command + "?endpoint=" + proxy.URL
 		shown := c.Run(t, 0, command, "--quiet", plugin(t, "terasort"), "gen", "--records", "10", "--output", output)
