@@ -90,7 +90,7 @@ func (w *Worker) StateText() string {
 
 // Status describes the cluster. If the error is a NoLeaderError, Status may still return the answer of another master.
 func (c *Client) Status(ctx context.Context) (s Status, err error) {
-	err = c.callAt(ctx, func(ctx context.Context, address string, master api.ClusterClient) error {
+	err = c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
 		reply, err := leaderStatus(ctx, master, &api.StatusRequest{})
 		if err != nil {
 			return err
@@ -106,7 +106,7 @@ func (c *Client) Status(ctx context.Context) (s Status, err error) {
 
 // Platforms returns the platforms of the connected workers, such as linux/arm64, sorted and without duplicates.
 func (c *Client) Platforms(ctx context.Context) (platforms []string, err error) {
-	err = c.callAt(ctx, func(ctx context.Context, address string, master api.ClusterClient) error {
+	err = c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
 		reply, err := leaderStatus(ctx, master, &api.StatusRequest{Masters: true, Platforms: true})
 		platforms = reply.GetPlatforms()
 		return err
@@ -160,7 +160,7 @@ func (c *Client) AddMaster(ctx context.Context, id, address, user string) (Statu
 func (c *Client) RemoveMaster(ctx context.Context, id, user string) (Status, error) {
 	var reply *api.StatusReply
 	wasMember := false
-	err := c.callAt(ctx, func(ctx context.Context, address string, master api.ClusterClient) error {
+	err := c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
 		before, err := leaderStatus(ctx, master, &api.StatusRequest{Masters: true})
 		if err != nil {
 			return err

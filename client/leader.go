@@ -132,11 +132,6 @@ func (s *search) pollTimeout() time.Duration {
 	return max(wait, searchInterval)
 }
 
-// call calls f with the leader. If the leader changes, it calls f again with the next one.
-func (c *Client) call(ctx context.Context, f func(ctx context.Context, master api.ClusterClient) error) error {
-	return c.callAt(ctx, func(ctx context.Context, _ string, master api.ClusterClient) error { return f(ctx, master) })
-}
-
 // unary is call for a method with one request and one reply.
 func unary[Request, Reply any](
 	ctx context.Context, c *Client, method func(api.ClusterClient, context.Context, Request, ...grpc.CallOption) (Reply, error), request Request,
@@ -148,8 +143,8 @@ func unary[Request, Reply any](
 	return reply, err
 }
 
-// callAt is call for a function that needs the leader's address.
-func (c *Client) callAt(ctx context.Context, f func(ctx context.Context, address string, master api.ClusterClient) error) error {
+// call calls f with the leader. If the leader changes, it calls f again with the next one.
+func (c *Client) call(ctx context.Context, f func(ctx context.Context, master api.ClusterClient) error) error {
 	s := search{client: c}
 	for {
 		leader, err := s.leader(ctx)
@@ -191,7 +186,7 @@ func isLeaderError(err error) bool {
 
 // try calls f with one master. If that master stops leading or answering during a long call, try ends the call with
 // errMoved.
-func (c *Client) try(ctx context.Context, to route, f func(context.Context, string, api.ClusterClient) error) error {
+func (c *Client) try(ctx context.Context, to route, f func(context.Context, api.ClusterClient) error) error {
 	master, err := c.at(to.address)
 	if err != nil {
 		return err
@@ -200,7 +195,7 @@ func (c *Client) try(ctx context.Context, to route, f func(context.Context, stri
 	defer cancel(nil)
 	stopWatching := backoff.Go(within, func(ctx context.Context) { c.watch(ctx, to, cancel) })
 	defer stopWatching()
-	err = f(to.context(within), to.address, master)
+	err = f(to.context(within), master)
 	if errors.Is(context.Cause(within), errMoved) {
 		err = errMoved
 	}

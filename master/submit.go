@@ -80,7 +80,6 @@ func (l *leader) submission(ctx context.Context, r *api.SubmitRequest, graph *pl
 		User:     userOf(ctx, r.GetUser()),
 		Code:     state.Code{Plugin: r.GetPlugin(), Program: r.GetProgram(), Protocol: api.Protocol},
 		Settings: settingsOf(r.GetSettings()),
-		Unlisted: true,
 	}
 	if err := graph.CheckQuarantine(c.Settings.MaxFailedRecords); err != nil {
 		return c, fault.WithClass(fault.Permanent, err)

@@ -20,7 +20,6 @@ const (
 	maxTasks      = 1_000_000
 	maxPartitions = plan.MaxPartitions
 	maxCounters   = 10_000 // of the user
-	maxText       = 64 << 10
 )
 
 // Text makes s valid for a field of a message, which must be UTF-8. It replaces other bytes by U+FFFD.

@@ -29,7 +29,8 @@ func accept(ctx context.Context, method string) error {
 	if err := checkCaller(ctx, method); err != nil {
 		return err
 	}
-	grpc.SetHeader(ctx, replyHeader()) //nolint:errcheck // it fails only if the call has ended, which the handler notices
+	//nolint:errcheck // it fails only if the call has ended, which the handler notices
+	grpc.SetHeader(ctx, replyHeader())
 	return nil
 }
 

@@ -13,8 +13,8 @@ import (
 	"fletch/internal/base/text/truncate"
 )
 
-// A task may vote on hundreds of topics, such as the sparse fields that its split lacks. So one tally has a text and all
-// the topics that share it.
+// A task may vote on hundreds of topics, such as the sparse fields that its split lacks. So one tally has a text and
+// all the topics that share it.
 const (
 	placeholder   = "{topic}"
 	maxBytes      = 1000   // of a text

@@ -9,7 +9,7 @@ import (
 	"fletch/report"
 )
 
-// describeJoins describes the joins of a job, from its tallies. It leaves out those for which no task has reported a count.
+// describeJoins describes the joins of a job, except those for which no task has reported a count.
 func describeJoins(declared *plan.Graph, stages []plan.Stage, counts tally.Counts) (joins []report.Join) {
 	if len(counts) == 0 {
 		return nil

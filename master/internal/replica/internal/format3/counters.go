@@ -49,7 +49,8 @@ func tallyKey(counter string) (key tally.Key, ok bool) {
 		return tally.Key{Kind: tally.Warning, Text: text}, kind == "fletch.warning"
 	}
 	key.Kind, key.Text = tallyKinds[kind], text
-	found, _ := fmt.Sscanf(place, "%d/%d/%s", &key.Stage, &key.Node, &key.Topics) //nolint:errcheck // a topic may be empty
+	//nolint:errcheck // a topic may be empty
+	found, _ := fmt.Sscanf(place, "%d/%d/%s", &key.Stage, &key.Node, &key.Topics)
 	return key, key.Kind != 0 && found >= 2
 }
 
