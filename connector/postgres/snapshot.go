@@ -41,13 +41,9 @@ func exportSnapshot(ctx context.Context, holder session) (snapshot, error) {
 // that statement, and the holder waits for the readers: a deadlock that the server can't see, which would also stop all other users of the table.
 func hold(ctx context.Context, holder session) {
 	defer holder.close()
-	ticker := time.NewTicker(holderInterval)
-	defer ticker.Stop()
 	for waited := 0; waited < holderPatience; {
-		select {
-		case <-ctx.Done():
+		if sleep(ctx, holderInterval) != nil {
 			return
-		case <-ticker.C:
 		}
 		var blocks bool
 		err := holder.QueryRow(ctx, `
