@@ -3,8 +3,11 @@
 // table only if the table's JSON metadata proves that the input's files are exactly the live ones that its pattern names.
 //
 // The package reads no Parquet or Avro, and never chooses rows: format/delta and format/iceberg do. It can't use
-// their parsers, because every job links it, and they need Parquet, Avro and HTTP. It runs on files that anybody may
-// have written, so it limits all that it lists and parses. It reaches files through a Tree.
+// their parsers, because every job links it, and they need Parquet, Avro and HTTP. Nor does it share their JSON types.
+// A proof must tell a missing total from zero, which they don't, and must not fail on a field that only they need.
+//
+// It runs on files that anybody may have written, so it limits all that it lists and parses. It reaches files through
+// a Tree.
 package tablecheck
 
 import (
