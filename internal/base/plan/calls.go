@@ -43,9 +43,6 @@ type CallCounts struct {
 // Add adds the counts of o.
 func (c *CallCounts) Add(o CallCounts) { c.addTimes(o, 1) }
 
-// Sub subtracts the counts of o.
-func (c *CallCounts) Sub(o CallCounts) { c.addTimes(o, -1) }
-
 func (c *CallCounts) addTimes(o CallCounts, sign int64) {
 	c.Done += sign * o.Done
 	c.Reused += sign * o.Reused

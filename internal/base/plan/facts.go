@@ -2,7 +2,7 @@ package plan
 
 // Facts is what the planner knows of a job besides its graph. Facts are added while stages are planned and completed.
 type Facts struct {
-	// Splits are the splits of each source that is listed, by node. Sources of items need none: see ItemSplits.
+	// Splits are the splits of each source that is listed, by node. Sources of items need none: see CountItemSplits.
 	Splits map[int][]Split
 	// Partitions is the user's setting for exchanges that name no number; zero follows the input's size.
 	Partitions int

@@ -114,26 +114,9 @@ const (
 	maxItemSplits = 10_000 // of one source of items
 )
 
-// ItemSplits cuts an input of items into splits of about a sixteenth of the total, between 1 and 64 MiB. Items of unknown size (ItemBytes
-// is zero) are units of work, and each is a split. There is at least one split, even without items, and at most 10,000. The splits' numbers
-// of items differ by one at most.
-func ItemSplits(in Input) []Split {
-	n := CountItemSplits(&in)
-	splits := make([]Split, n)
-	each, more := in.Items/n, in.Items%n
-	first := int64(0)
-	for i := range splits {
-		count := each
-		if int64(i) < more {
-			count++
-		}
-		splits[i] = Split{First: first, Count: count, Bytes: MulCapped(count, in.ItemBytes)}
-		first += count
-	}
-	return splits
-}
-
-// CountItemSplits returns the number of ItemSplits.
+// CountItemSplits returns into how many splits an input of items is cut. Each has about a sixteenth of the total,
+// between 1 and 64 MiB. Items of unknown size (ItemBytes is zero) are units of work, and each is a split. There is at
+// least one split, even without items, and at most 10,000.
 func CountItemSplits(in *Input) int64 {
 	n := in.Items
 	if in.ItemBytes > 0 {

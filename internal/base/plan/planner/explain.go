@@ -144,13 +144,13 @@ func (e *explainer) header(s *plan.Spec) string {
 		dropped := e.dropped(plan.Transfer{From: f.Exchange, To: s.Outputs[0]})
 		words = append(words, fmt.Sprintf("filtered by the keys of %d if that has at most %s%s", f.Exchange, units.Bytes(f.MaxBytes), dropped))
 	}
-	if s.ID < len(e.facts.Tasks) && e.facts.Tasks[s.ID] > 0 {
+	if isPlanned(e.facts, s.ID) {
 		words = append(words, units.Plural(e.facts.Tasks[s.ID], "task"))
 	}
 	if s.Reuse.Unneeded {
 		words = append(words, "not needed")
 	} else if isComplete(e.facts, s.ID) {
-		if len(s.If) > 0 && (s.ID >= len(e.facts.Tasks) || e.facts.Tasks[s.ID] == 0) {
+		if len(s.If) > 0 && !isPlanned(e.facts, s.ID) {
 			words = append(words, "skipped")
 		} else {
 			words = append(words, "complete")
@@ -189,25 +189,26 @@ func (e *explainer) bytes(s *plan.Spec) (total int64, known bool) {
 }
 
 func (e *explainer) splits(s *plan.Spec, n *plan.Node) string {
-	splits, err := splitsOf(e.facts, n)
+	count, bytes, err := measure(e.facts, n)
 	if err != nil {
 		return "input not listed"
 	}
-	words := units.Plural(len(splits), "split") + " of " + units.Bytes(plan.BytesOf(splits))
+	splits := e.facts.Splits[n.ID] // none for items
+	words := units.Plural(count, "split") + " of " + units.Bytes(bytes)
 	if found := n.Source.Found; found != nil {
 		words += " in " + placesOf(found.Files, splits)
 		if found.LeftOut > 0 {
 			words += " (" + units.Plural(found.LeftOut, "name") + fmt.Sprintf(" left out, such as %q)", found.Example)
 		}
 	}
-	if tasks := sourceTasks(&s.Rule, splits); tasks > len(splits) && len(splits) > 0 {
+	if tasks := sourceTasks(&s.Rule, splits); tasks > count && count > 0 {
 		words += ", cut into " + units.Plural(tasks, "slice")
 	}
 	if s.Sampled {
 		if s.Rule.Kind == plan.SampledSplits {
-			splits = Sampled(s.Rule.Sampling, splits)
+			bytes = plan.BytesOf(Sampled(s.Rule.Sampling, splits))
 		}
-		return fmt.Sprintf("a sample of %s of %s", units.Bytes(plan.BytesOf(splits)), words)
+		return fmt.Sprintf("a sample of %s of %s", units.Bytes(bytes), words)
 	}
 	return words
 }

@@ -35,7 +35,7 @@ func (e *explainer) name(exchange int) string {
 // hides reports whether a stage is a variant of a multi-way join that is not shown. Their number grows with the square of the inputs. Those
 // that are shown have run, or will if each input whose size is not known yet can be looked up.
 func (e *explainer) hides(s *plan.Spec) bool {
-	if s.ID < len(e.facts.Tasks) && e.facts.Tasks[s.ID] > 0 {
+	if isPlanned(e.facts, s.ID) {
 		return false
 	}
 	return slices.ContainsFunc(s.If, func(c plan.Condition) bool {
@@ -109,7 +109,7 @@ func (e *explainer) dropped(f plan.Transfer) string {
 		return " (" + units.Plural(rows, "row") + " dropped)"
 	}
 	hasSkipped := func(s plan.Spec) bool {
-		hasRun := s.ID < len(e.facts.Tasks) && e.facts.Tasks[s.ID] > 0 && isComplete(e.facts, s.ID)
+		hasRun := isPlanned(e.facts, s.ID) && isComplete(e.facts, s.ID)
 		return hasRun && slices.Contains(s.Transfers, f) && plan.Sum(e.facts.Bytes[f.From]) > s.TransferBytes
 	}
 	if slices.ContainsFunc(e.stages, hasSkipped) {

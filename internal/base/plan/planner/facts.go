@@ -7,11 +7,8 @@ import (
 	"fletch/internal/base/plan"
 )
 
-// splitsOf returns the splits of a source. An input without files has none.
+// splitsOf returns the splits of a source that is listed.
 func splitsOf(f *plan.Facts, n *plan.Node) ([]plan.Split, error) {
-	if !n.Listed() {
-		return plan.ItemSplits(*n.Source), nil
-	}
 	splits, ok := f.Splits[n.ID]
 	if !ok {
 		return nil, fmt.Errorf("%s: its input has not been listed", n)
@@ -24,7 +21,7 @@ func splitsOf(f *plan.Facts, n *plan.Node) ([]plan.Split, error) {
 	return splits, nil
 }
 
-// measure returns the number of a source's splits, and their size. It does not make the splits of items: a small graph can have millions.
+// measure returns the number of a source's splits, and their size.
 func measure(f *plan.Facts, n *plan.Node) (count int, bytes int64, err error) {
 	if !n.Listed() {
 		return int(plan.CountItemSplits(n.Source)), plan.MulCapped(n.Source.Items, n.Source.ItemBytes), nil
@@ -55,5 +52,7 @@ func partitionBytes(f *plan.Facts, g *plan.Graph, s *plan.Stage) ([]int64, error
 	}
 	return total, nil
 }
+
+func isPlanned(f *plan.Facts, stage int) bool { return stage < len(f.Tasks) && f.Tasks[stage] > 0 }
 
 func isComplete(f *plan.Facts, stage int) bool { return stage < len(f.Complete) && f.Complete[stage] }

@@ -75,7 +75,7 @@ func dueStages(stages []plan.Spec, f plan.Facts) (due []*plan.Spec, skip []int) 
 
 // plannable reports whether a stage is not planned yet and can be planned now.
 func plannable(f *plan.Facts, s *plan.Stage) bool {
-	if s.ID < len(f.Tasks) && f.Tasks[s.ID] > 0 || isComplete(f, s.ID) {
+	if isPlanned(f, s.ID) || isComplete(f, s.ID) {
 		return false
 	}
 	return all(s.Parents, func(parent int) bool { return isComplete(f, parent) })

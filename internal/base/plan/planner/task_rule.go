@@ -77,9 +77,7 @@ func inputBytes(rule *plan.TaskRule, splits []plan.Split) (n int64) {
 		splits = Sampled(rule.Sampling, splits)
 	}
 	for i := range splits {
-		for _, f := range splits[i].Files {
-			n += f.Length
-		}
+		n += splits[i].Length()
 	}
 	return n
 }
