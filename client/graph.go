@@ -37,13 +37,12 @@ func (s *Submission) graph() (_ *plan.Graph, warnings []string, err error) {
 		return &g, warnings, nil
 	}
 	const advice = "name a directory that all workers see (--checkpoints)"
-	switch dir := cmp.Or(s.Checkpoints, g.DefaultCheckpoints()); {
-	case dir != "":
-		g.Checkpoints = &plan.Checkpoints{SaveEvery: saveEvery}
+	switch {
+	case g.Run.Dir != "":
+		g.Checkpoints = &plan.Checkpoints{Dir: g.Run.Dir, SaveEvery: saveEvery}
 		if g.HasCheckpoints() || s.Checkpoints != "" {
 			g.Checkpoints.Resume, g.Checkpoints.Keep = s.Resume || s.RunID != "" && g.HasCheckpoints(), s.KeepCheckpoints
 		}
-		g.Checkpoints.Dir, err = pathname.AbsoluteDirectory(dir)
 	case g.HasCheckpoints():
 		err = errors.New("the job has no output directory beside which it could keep its checkpoints: " + advice)
 	default:

@@ -93,7 +93,7 @@ func (c *Client) refused(err error) error {
 		if why == nil {
 			return nil // another cluster may have taken over the address of one master, or its file with the secret is out of date
 		}
-		foreign = fault.WithClass(fault.Permanent, fmt.Errorf("the master at %s: %w: %s", address, why, remedy))
+		foreign = fault.Permanentf("the master at %s: %w: %s", address, why, remedy)
 	}
 	return foreign
 }
