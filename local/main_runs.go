@@ -109,9 +109,6 @@ func abandonAndPrint(ctx context.Context, w io.Writer, job *engine.Job, config C
 	if err != nil {
 		return err
 	}
-	if result.Outputs == nil {
-		result.Outputs = []report.AbandonedOutput{}
-	}
 	return printResult(w, config, result, render.AbandonedSummary)
 }
 

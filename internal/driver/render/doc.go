@@ -1,4 +1,4 @@
-// Package render shows the values of package render: Progress while a job runs, Summary and JSON at its end, and the
+// Package render shows the values of package report: Progress while a job runs, Summary and JSON at its end, and the
 // tables of its runs. The owner of the job calls Update with a snapshot several times a second. The package starts no
 // goroutine and reads no clock.
 //

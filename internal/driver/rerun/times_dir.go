@@ -53,26 +53,18 @@ func firstPath(g *plan.Graph) string {
 
 // commonParent returns the closest directory above both paths. It is empty if they share only the root or the scheme.
 func commonParent(a, b string) string {
-	scheme, dir, options := splitURL(a)
+	dir, options := plan.SplitOptions(a)
+	root := 0
+	if scheme, _, isURL := strings.Cut(dir, "://"); isURL {
+		root = len(scheme + "://")
+	}
 	for dir = strings.TrimRight(dir, "/"); ; {
 		slash := strings.LastIndexByte(dir, '/')
-		if slash <= 0 {
+		if slash <= root {
 			return ""
 		}
-		if dir = dir[:slash]; strings.HasPrefix(b, scheme+dir+"/") {
-			return scheme + dir + options
+		if dir = dir[:slash]; strings.HasPrefix(b, dir+"/") {
+			return dir + options
 		}
 	}
-}
-
-// splitURL cuts a name into three parts, which keep their delimiters. A name on a disk is only a path.
-func splitURL(name string) (scheme, path, options string) {
-	scheme, path, isURL := strings.Cut(name, "://")
-	if !isURL {
-		return "", name, ""
-	}
-	if i := strings.LastIndexByte(path, '?'); i >= 0 {
-		path, options = path[:i], path[i:]
-	}
-	return scheme + "://", path, options
 }

@@ -3,6 +3,7 @@
 package decide
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -154,10 +155,7 @@ func (d *decider) computes() bool { return len(d.having(Compute)) > 0 }
 
 // ledgerOf returns an empty view for an output without a ledger.
 func (d *decider) ledgerOf(n *plan.Node) *ledger.View {
-	if v := d.facts.Ledgers[n.ID]; v != nil {
-		return v
-	}
-	return &ledger.View{}
+	return cmp.Or(d.facts.Ledgers[n.ID], &ledger.View{})
 }
 
 func (d *decider) warn(format string, args ...any) {

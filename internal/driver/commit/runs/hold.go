@@ -237,9 +237,7 @@ func (r Record) Removable(ctx context.Context, own []Output, recorded bool) ([]O
 	}
 	sinks := Sinks(r.Graph)
 	removable := slices.DeleteFunc(slices.Clone(own), func(mine Output) bool {
-		return recorded && c.find(func(run *Run) bool {
-			return slices.ContainsFunc(run.Outputs, func(o Output) bool { return o.ID == mine.ID })
-		}) == nil
+		return recorded && !slices.ContainsFunc(c.Runs, func(run *Run) bool { return run.HasStaged(mine.ID) })
 	})
 	for _, run := range c.Runs {
 		for _, o := range run.Outputs {

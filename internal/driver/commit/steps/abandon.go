@@ -47,7 +47,8 @@ func (j *Job) Abandon(ctx context.Context, confirm func(question string) bool) (
 	if j.Graph.Run.ID == "" {
 		return j.abandonUnknown(ctx, confirm)
 	}
-	a := &abandoner{run: run{Job: j.reader(j.Graph.Run.ID)}, result: report.Abandoned{RunID: j.Graph.Run.ID}}
+	a := &abandoner{run: run{Job: j.reader(j.Graph.Run.ID)}}
+	a.result = report.Abandoned{RunID: j.Graph.Run.ID, Outputs: []report.AbandonedOutput{}}
 	snapshot, err := a.watch(ctx)
 	if err != nil {
 		return a.result, err

@@ -99,7 +99,7 @@ func (s Shared) checkHidden() error {
 			return fmt.Errorf("output %s: compare it with the paths that are hidden from jobs: %w", path, err)
 		}
 		if overlaps {
-			return fault.WithClass(fault.Permanent, fmt.Errorf("output %s: Fletch hides %s from jobs: choose another output", path, hidden))
+			return fault.Permanentf("output %s: Fletch hides %s from jobs: choose another output", path, hidden)
 		}
 	}
 	return nil

@@ -102,14 +102,7 @@ func (r *run) own() (outputs []runs.Output) {
 }
 
 // sinkOf returns the job's sink for an output of the record, or nil.
-func (r *run) sinkOf(o runs.Output) *plan.Node {
-	for _, n := range r.Graph.Sinks() {
-		if runs.Key(r.Graph, n) == o.Key {
-			return n
-		}
-	}
-	return nil
-}
+func (r *run) sinkOf(o runs.Output) *plan.Node { return runs.Sinks(r.Graph)[o.Key] }
 
 // claim makes the job the holder of its run, and removes what earlier tries have staged in vain.
 func (r *run) claim(ctx context.Context) error {
@@ -245,6 +238,6 @@ func (r *run) settle(ctx context.Context, succeeded bool, uncommitted int) error
 // worker can't tell a takeover from a file system that it lacks. For the same reason, computing the output again must not be able to double records.
 func (r *run) mayBeEvicted(n *plan.Node, o runs.Output) bool {
 	_, onDisk := publish.Directory(n.Sink.Path)
-	return onDisk && r.Process == "" && r.hold() == Kept && o.State == runs.Committing && o.ID != r.outputID(n) &&
+	return onDisk && r.mayBeOnCluster() && r.hold() == Kept && o.State == runs.Committing && o.ID != r.outputID(n) &&
 		(r.Graph.TakesTurns() || r.Graph.OnlyNew() || !n.Appends())
 }

@@ -101,13 +101,8 @@ func (j *Job) SinkID(sink int) string {
 }
 
 // sinks returns the sinks that the job commits.
-func (j *Job) sinks() (nodes []*plan.Node) {
-	for i := range j.Graph.Nodes {
-		if n := &j.Graph.Nodes[i]; n.Kind == plan.Sink && j.Graph.Commits(i) {
-			nodes = append(nodes, n)
-		}
-	}
-	return nodes
+func (j *Job) sinks() []*plan.Node {
+	return slices.DeleteFunc(j.Graph.Sinks(), func(n *plan.Node) bool { return !j.Graph.Commits(n.ID) })
 }
 
 // usesCheckpoints reports whether the job writes the record in its checkpoint directory.
@@ -157,7 +152,7 @@ func (j *Job) Cleanup(ctx context.Context, succeeded bool, tries outcome.Tries) 
 		err := r.settle(ctx, succeeded, tries.Uncommitted)
 		if err == nil || errors.Is(err, runs.ErrNotHeld) {
 			// A worker that lacks the file system of the record sees none, and must not take decided outputs for abandoned ones.
-			removable, err = r.record.Removable(ctx, removable, j.Process == "" && tries.MayHaveCommitted && !succeeded && !j.optional())
+			removable, err = r.record.Removable(ctx, removable, j.mayBeOnCluster() && tries.MayHaveCommitted && !succeeded && !j.optional())
 		}
 		if r.unlessOptional(err) != nil {
 			return err

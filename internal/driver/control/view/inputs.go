@@ -1,8 +1,6 @@
 package view
 
 import (
-	"slices"
-
 	"fletch/internal/base/plan"
 	"fletch/report"
 )
@@ -20,8 +18,7 @@ func nameInputs(j *report.Job, g *plan.Graph, stages []plan.Stage) {
 		for _, x := range exchanges {
 			ids = append(ids, writers[x]...)
 		}
-		slices.Sort(ids)
-		return slices.Compact(ids)
+		return plan.SortedSet(ids)
 	}
 	for i := range j.Stages {
 		s, planned := &j.Stages[i], &stages[j.Stages[i].ID]

@@ -128,8 +128,6 @@ func origin(g *plan.Graph, exchange int) string {
 		return n.Connector.Name
 	case n.Source != nil && len(n.Source.Patterns) > 0:
 		return n.Source.Name()
-	case n.Site == "":
-		return n.Op
 	}
-	return n.Op + " (" + n.Site + ")"
+	return n.String()
 }
