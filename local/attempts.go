@@ -3,7 +3,6 @@ package local
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"os"
@@ -132,13 +131,13 @@ func (l *loop) fail(ctx context.Context, e ended, ordered time.Time) error {
 func (l *loop) ofTempDir(err error) error {
 	class, dir := fault.ClassOf(err), l.attempts.TempDir
 	if fault.IsDiskFull(err) {
-		return fault.WithClass(fault.Permanent, fmt.Errorf("%w: free space in %s, or choose another directory for intermediate data (--tmp)", err, l.config.TempDir))
+		return fault.Permanentf("%w: free space in %s, or choose another directory for intermediate data (--tmp)", err, l.config.TempDir)
 	}
 	if class != fault.Retryable && class != fault.FetchFailed {
 		return err
 	}
 	if _, gone := os.Stat(dir); errors.Is(gone, fs.ErrNotExist) {
-		return fault.WithClass(fault.Permanent, fmt.Errorf("the directory for intermediate data, %s, was removed while the job ran: %w", dir, err))
+		return fault.Permanentf("the directory for intermediate data, %s, was removed while the job ran: %w", dir, err)
 	}
 	return err
 }

@@ -273,9 +273,6 @@ func size(least, most int64, set func(*Config, int64)) func(*Config, string) err
 	}
 }
 
-// ParseSize parses a number of bytes with a unit: 512MiB, 1.5 GB, 64k (of 1024), 1000.
-func ParseSize(s string) (int64, error) { return units.ParseSize(s) }
-
 // withDefaults returns the configuration with its defaults, or everything that is wrong with it.
 func (c Config) withDefaults() (Config, error) {
 	var errs []error

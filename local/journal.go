@@ -34,7 +34,7 @@ func (p *prepared) openJournal() error {
 	}
 	file, err := os.Create(p.config.Journal)
 	if err != nil {
-		return fault.WithClass(fault.Permanent, fmt.Errorf("create the job's journal: %w", err))
+		return fault.Permanentf("create the job's journal: %w", err)
 	}
 	f := &journalFile{}
 	f.mu.file, f.mu.began = file, time.Now()

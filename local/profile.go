@@ -2,7 +2,6 @@ package local
 
 import (
 	"errors"
-	"fmt"
 	"os"
 
 	"fletch/fault"
@@ -22,7 +21,7 @@ func startProfile(config Config) (stop func(), err error) {
 	file, err := os.Create(config.Profile)
 	if err != nil {
 		profile()
-		return nil, fault.WithClass(fault.Permanent, fmt.Errorf("create the job's profile: %w", err))
+		return nil, fault.Permanentf("create the job's profile: %w", err)
 	}
 	return func() {
 		_, err := file.Write(profile())

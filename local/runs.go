@@ -3,7 +3,6 @@ package local
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"fletch/engine"
@@ -49,7 +48,7 @@ func Abandon(
 	})
 	if busy, ok := errors.AsType[*plan.BusyError](err); ok {
 		const advice = "stop that job first, or cancel it (fletch job cancel %s)"
-		err = fault.WithClass(fault.Permanent, fmt.Errorf("%w: "+advice, err, busy.Job))
+		err = fault.Permanentf("%w: "+advice, err, busy.Job)
 	}
 	return out, err
 }

@@ -131,7 +131,7 @@ func (p *prepared) spool(ctx context.Context, in *os.File) (_ *os.File, remove f
 	case fault.IsDiskFull(err):
 		err = fmt.Errorf("%w: free space in %s, or choose another directory for intermediate data (--tmp)", err, p.config.TempDir)
 	}
-	return nil, nil, fault.WithClass(fault.Permanent, fmt.Errorf("copy standard input to a temporary file: %w", err))
+	return nil, nil, fault.Permanentf("copy standard input to a temporary file: %w", err)
 }
 
 // abandonable returns the result of copying, or the cause of ctx if that ends first. A read or write of a pipe or a terminal can't be

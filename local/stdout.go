@@ -41,7 +41,7 @@ type stdoutOutput struct {
 func newStdoutOutput(ctx context.Context, config Config, suffix, dir string) (publish.Output, error) {
 	o := &stdoutOutput{ctx: ctx, stdout: cmp.Or(config.stdout, os.Stdout), progress: config.progress, dir: dir}
 	if slices.Contains([]string{".parquet", ".arrow", ".gz", ".zst"}, filepath.Ext(suffix)) && isTerminal(o.stdout) {
-		return nil, fault.WithClass(fault.Permanent, fmt.Errorf("standard output (-) is a terminal, which can't show %s data: redirect it to a file or a pipe", suffix))
+		return nil, fault.Permanentf("standard output (-) is a terminal, which can't show %s data: redirect it to a file or a pipe", suffix)
 	}
 	return o, nil
 }
@@ -80,7 +80,7 @@ func (o *stdoutOutput) Publish(parts []plan.Part, quarantine ...plan.Part) error
 	case o.ctx.Err() != nil:
 		return fault.WithClass(fault.Cancelled, fmt.Errorf("%w: %w", errIncomplete, err))
 	}
-	return fault.WithClass(fault.Permanent, fmt.Errorf("%w: %w", errIncomplete, err))
+	return fault.Permanentf("%w: %w", errIncomplete, err)
 }
 
 // wholeLines passes on each line once it is complete.

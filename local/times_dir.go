@@ -23,9 +23,7 @@ func findTimesDir(job *engine.Job, config Config) (_ *engine.Job, dir string, er
 		job, other, err = earlierGraph(job, age)
 		return other, err
 	})
-	for _, text := range warnings {
-		config.warn(text)
-	}
+	config.warn(warnings...)
 	if dir != "" {
 		dir, err = pathname.AbsoluteDirectory(dir)
 	}

@@ -26,8 +26,8 @@ func (p *prepared) lockCheckpoints() (unlock func(), _ error) {
 		return func() {}, nil //nolint:nilerr // likewise
 	}
 	if locked, err := dir.TryLock(); !locked && err == nil {
-		return nil, errors.Join(fault.WithClass(fault.Permanent,
-			fmt.Errorf("another job is running, and keeps its checkpoints in %s: wait for it, or choose another directory (--checkpoints)", c.Dir)), dir.Close())
+		return nil, errors.Join(fault.Permanentf(
+			"another job is running, and keeps its checkpoints in %s: wait for it, or choose another directory (--checkpoints)", c.Dir), dir.Close())
 	}
 	return func() {
 		if missing != nil {

@@ -16,7 +16,7 @@ import (
 
 	"fletch/bench/report"
 	"fletch/bench/suite"
-	"fletch/local"
+	"fletch/internal/base/text/units"
 )
 
 func main() {
@@ -43,11 +43,11 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
-	bytes, err := local.ParseSize(*size)
+	bytes, err := units.ParseSize(*size)
 	if err != nil {
 		return err
 	}
-	memoryBytes, err := local.ParseSize(*memory)
+	memoryBytes, err := units.ParseSize(*memory)
 	if err != nil {
 		return err
 	}
