@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -163,7 +164,7 @@ func TestPartsBelongToRows(t *testing.T) {
 			for i, kv := range rows {
 				want := uint32(i % 3)
 				if name != "RoundRobin" {
-					keyer.Normalise(&v, &kv.Key, 0, 1)
+					keyer.Rows().Normalise(&v, unsafe.Pointer(&kv.Key), 0, 1)
 					want = batch.Partition(v.Words[0].Hash, 3)
 				}
 				if kv.Value != text(kv.Key) || parts[i] != want {

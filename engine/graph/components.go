@@ -30,8 +30,7 @@ func Components[N any](edges engine.Dataset[engine.KV[N, N]]) engine.Dataset[eng
 		return link{Node: max(a, b), Parent: min(a, b)}
 	})
 	return engine.Map(stars(links, maxRounds), func(l link) engine.KV[N, N] {
-		k := keyer.Clone() // Decode is not safe for concurrent use
-		return engine.Pair(k.Decode(l.Node), k.Decode(l.Parent))
+		return engine.Pair(keyer.Decode(l.Node), keyer.Decode(l.Parent))
 	})
 }
 

@@ -57,7 +57,7 @@ func newShare(t *testing.T, bytes int64) *budget.Share {
 
 func (c *counter) add(keys []string) {
 	for some := range slices.Chunk(keys, vectorKeys) {
-		c.keyer.Normalise(&c.vector, &some[0], unsafe.Sizeof(some[0]), len(some))
+		c.keyer.Rows().Normalise(&c.vector, unsafe.Pointer(&some[0]), unsafe.Sizeof(some[0]), len(some))
 		c.table.Reserve(&c.vector)
 		c.table.Locate(&c.vector, c.at, c.fresh)
 		for i := range some {
@@ -130,7 +130,7 @@ func TestFind(t *testing.T) {
 	c.add(keys[:5000])
 	for from := 0; from < len(keys); from += vectorKeys {
 		some := keys[from:min(from+vectorKeys, len(keys))]
-		c.keyer.Normalise(&c.vector, &some[0], unsafe.Sizeof(some[0]), len(some))
+		c.keyer.Rows().Normalise(&c.vector, unsafe.Pointer(&some[0]), unsafe.Sizeof(some[0]), len(some))
 		found := c.fresh
 		c.table.Find(&c.vector, c.at, found)
 		for i, key := range some {
@@ -155,7 +155,7 @@ func TestReserve(t *testing.T) {
 	}
 	c.add(keys[:3*vectorKeys])
 	refused := keys[3*vectorKeys:]
-	c.keyer.Normalise(&c.vector, &refused[0], unsafe.Sizeof(refused[0]), len(refused))
+	c.keyer.Rows().Normalise(&c.vector, unsafe.Pointer(&refused[0]), unsafe.Sizeof(refused[0]), len(refused))
 	if before := share.Used(); c.table.Reserve(&c.vector) || share.Used() != before {
 		t.Fatalf("a full table has room, or took memory: %d bytes, before that %d", share.Used(), before)
 	}

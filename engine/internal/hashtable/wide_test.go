@@ -20,7 +20,7 @@ func TestWideAccumulators(t *testing.T) {
 	for _, keys := range [][]string{numbered("a", 5000), numbered("b", 4000)} {
 		for range 2 {
 			for some := range slices.Chunk(keys, vectorKeys) {
-				c.keyer.Normalise(&c.vector, &some[0], unsafe.Sizeof(""), len(some))
+				c.keyer.Rows().Normalise(&c.vector, unsafe.Pointer(&some[0]), unsafe.Sizeof(""), len(some))
 				table.Reserve(&c.vector)
 				table.Locate(&c.vector, c.at, c.fresh)
 				accs, numbers := table.AccsAt(c.at[:len(some)], c.at)

@@ -298,9 +298,6 @@ func checkNulls(column arrow.Array, f arrow.Field, path string) error {
 	return nil
 }
 
-// Converts is like RowCodec.Converts.
-func (d *Decoder[T]) Converts() bool { return d.rows.codec.converts }
-
 // Len returns the number of rows of the current record.
 func (d *Decoder[T]) Len() int { return d.rows.rows }
 
@@ -322,19 +319,4 @@ func (d *RowDecoder) Read(first unsafe.Pointer, from, n int) {
 	} else {
 		d.fields.read(first, d.codec.size, from, n)
 	}
-}
-
-// ReadField decodes one field of one row into that field of row, and leaves the other fields unchanged. It is for readers that need a
-// single field, in any order of rows.
-func (d *Decoder[T]) ReadField(field int, row *T, from int) {
-	d.rows.ReadField(field, unsafe.Pointer(row), from)
-}
-
-// ReadField is like Decoder.ReadField.
-func (d *RowDecoder) ReadField(field int, row unsafe.Pointer, from int) {
-	if d.codec.whole != nil { // the columns are not the record's fields
-		d.Read(row, from, 1)
-		return
-	}
-	d.fields.readers[field].read(unsafe.Add(row, d.codec.fields[field].offset), d.codec.size, from, 1)
 }

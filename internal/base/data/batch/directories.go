@@ -3,7 +3,6 @@ package batch
 import (
 	"encoding/binary"
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -18,16 +17,7 @@ const nullDirectory = "__HIVE_DEFAULT_PARTITION__"
 // maxName is how long the name of a file or directory can be, in bytes.
 const maxName = 255
 
-// CheckDirectories returns an error unless records of type t can be partitioned into directories by the columns in by.
-func CheckDirectories(t reflect.Type, by []string) error {
-	c, err := RowCodecOf(t)
-	if err != nil {
-		return err
-	}
-	return c.CheckDirectories(by)
-}
-
-// CheckDirectories is the function CheckDirectories for the codec's columns.
+// CheckDirectories returns an error unless the records can be partitioned into directories by the columns in by.
 func (c *RowCodec) CheckDirectories(by []string) error {
 	t, fields := c.typ, c.fields
 	if c.scalar {

@@ -9,9 +9,6 @@ import (
 
 // Exact reports whether equal keys are always the same value, so that one can replace the other. That is not true for floats (-0 equals 0),
 // times (their zones may differ), slices and maps (nil equals empty), pointers, types that encode themselves, and types that contain these.
-func (k *Keyer[K]) Exact() bool { return k.encoder.exact }
-
-// Exact is like Keyer.Exact.
 func (e *RowKeyer) Exact() bool { return e.exact }
 
 func exact(t reflect.Type) bool {

@@ -6,8 +6,6 @@ import (
 	"reflect"
 	"slices"
 	"unsafe"
-
-	"fletch/internal/base/data/zerocopy"
 )
 
 // Keyer normalises keys of type K: it encodes a key as bytes that compare as the keys do, so that one table, one sort and one hash serve
@@ -19,10 +17,7 @@ import (
 // and nanoseconds. An Optional is 0, or 1 and its value. A string or []byte that is the whole key is unchanged; within a key, its zero bytes
 // become 0x00 0xff, and it ends with 0x00 0x01. A slice has 1 before each element and ends with 0. A pointer is like an Optional, and a map like
 // the slice of its entries. A type that encodes itself is its text, after a rank that orders numbers by value.
-type Keyer[K any] struct {
-	encoder RowKeyer
-	last    K // that Decode has returned
-}
+type Keyer[K any] struct{ encoder RowKeyer }
 
 // RowKeyer is a Keyer for keys of any type: see RowCodec.
 type RowKeyer struct {
@@ -53,7 +48,8 @@ const (
 	kindUint32             // four bytes
 )
 
-// KeyerOf returns a keyer of K for one goroutine. The error says why K has no order and names the field.
+// KeyerOf returns a keyer of K, whose Append and Decode may be called concurrently.
+// The error says why K has no order and names the field.
 func KeyerOf[K any]() (*Keyer[K], error) {
 	e, err := RowKeyerOf(reflect.TypeFor[K]())
 	if err != nil {
@@ -62,7 +58,7 @@ func KeyerOf[K any]() (*Keyer[K], error) {
 	return &Keyer[K]{encoder: e}, nil
 }
 
-// RowKeyerOf is KeyerOf without the type of the keys.
+// RowKeyerOf is KeyerOf without the type of the keys. The keyer is for one goroutine.
 func RowKeyerOf(t reflect.Type) (RowKeyer, error) { return RowKeyerOfFields([]KeyField{{Type: t}}) }
 
 // KeyField is a field of a record that belongs to the record's key.
@@ -112,12 +108,7 @@ func kindOf(t reflect.Type) kind {
 	}
 }
 
-// Clone returns another keyer of K, for another goroutine.
-func (k *Keyer[K]) Clone() *Keyer[K] {
-	return &Keyer[K]{encoder: RowKeyer{keyPlan: k.encoder.keyPlan}}
-}
-
-// Clone is like Keyer.Clone.
+// Clone returns another keyer of the same keys, for another goroutine.
 func (e *RowKeyer) Clone() *RowKeyer { return &RowKeyer{keyPlan: e.keyPlan} }
 
 // Append encodes key at the end of dst.
@@ -135,24 +126,14 @@ func (e *RowKeyer) Append(dst []byte, key unsafe.Pointer) []byte {
 
 // AppendPart encodes key at the end of dst so that another key may follow, as in an order by several columns. It may be called
 // concurrently.
-func (k *Keyer[K]) AppendPart(dst []byte, key *K) []byte {
-	return k.encoder.AppendPart(dst, unsafe.Pointer(key))
-}
-
-// AppendPart is like Keyer.AppendPart.
 func (e *RowKeyer) AppendPart(dst []byte, key unsafe.Pointer) []byte {
 	return e.part.encode(dst, unsafe.Add(key, e.offset))
 }
 
 // Decode returns the key that encoded represents. Its strings are views of encoded, which must not be modified afterwards.
-func (k *Keyer[K]) Decode(encoded string) K {
-	if k.encoder.kind == kindString {
-		return *(*K)(unsafe.Pointer(&encoded))
-	}
-	// A keyCode gets a field, as a variable would be allocated in each call.
-	k.last = *new(K)
-	k.encoder.decode(encoded, unsafe.Pointer(&k.last))
-	return k.last
+func (k *Keyer[K]) Decode(encoded string) (key K) {
+	k.encoder.DecodeAll([]string{encoded}, unsafe.Pointer(&key), 0)
+	return key
 }
 
 // DecodeAll is Decode for several keys. The destinations are at first, first+stride, and so on, and must be zero.
@@ -167,19 +148,6 @@ func (e *RowKeyer) DecodeAll(encoded []string, first unsafe.Pointer, stride uint
 	}
 	for i, key := range encoded {
 		*(*string)(unsafe.Add(first, uintptr(i)*stride)) = key
-	}
-}
-
-// decode decodes a key that is not a string to the zero value at p.
-func (e *RowKeyer) decode(encoded string, p unsafe.Pointer) {
-	from := unsafe.Pointer(unsafe.StringData(encoded))
-	switch e.kind {
-	case kindInt64:
-		*(*uint64)(p) = bits.ReverseBytes64(load64(from)) ^ 1<<63
-	case kindUint64:
-		*(*uint64)(p) = bits.ReverseBytes64(load64(from))
-	default:
-		e.code.decode(zerocopy.StringBytes(encoded), p)
 	}
 }
 
@@ -238,12 +206,7 @@ func (v *Vector) Key(i int) string {
 	return unsafe.String((*byte)(unsafe.Pointer(&w.Lo)), int(w.Hi>>56)-1)
 }
 
-// Normalise fills v with the n keys at first, first+stride, and so on. The contents of v are valid until the next call.
-func (k *Keyer[K]) Normalise(v *Vector, first *K, stride uintptr, n int) {
-	k.encoder.Normalise(v, unsafe.Pointer(first), stride, n)
-}
-
-// Normalise is like Keyer.Normalise.
+// Normalise fills v with the n keys at base, base+stride, and so on. The contents of v are valid until the next call.
 func (e *RowKeyer) Normalise(v *Vector, base unsafe.Pointer, stride uintptr, n int) {
 	v.resize(n)
 	if n == 0 {

@@ -173,7 +173,7 @@ func benchmarkKeys[K any](b *testing.B, name string, key func(i int) K) {
 	var v batch.Vector
 	b.Run("Normalise/"+name, func(b *testing.B) {
 		for b.Loop() {
-			k.Normalise(&v, &keys[0], unsafe.Sizeof(keys[0]), len(keys))
+			k.Rows().Normalise(&v, unsafe.Pointer(&keys[0]), unsafe.Sizeof(keys[0]), len(keys))
 		}
 		perRow(b, len(keys))
 	})

@@ -32,7 +32,7 @@ func keyer[K any](t testing.TB) *batch.Keyer[K] {
 
 func hash[K any](k *batch.Keyer[K], key K) uint64 {
 	var v batch.Vector
-	k.Normalise(&v, &key, 0, 1)
+	k.Rows().Normalise(&v, unsafe.Pointer(&key), 0, 1)
 	return v.Words[0].Hash
 }
 
@@ -52,7 +52,7 @@ func checkOrder[K any](t *testing.T, draw *rapid.Generator[K], compare func(a, b
 		}
 		var v batch.Vector
 		keys := []K{a, b}
-		k.Normalise(&v, &keys[0], unsafe.Sizeof(a), len(keys))
+		k.Rows().Normalise(&v, unsafe.Pointer(&keys[0]), unsafe.Sizeof(a), len(keys))
 		if got := batch.HashBytes(x); got != v.Words[0].Hash {
 			t.Fatalf("the hash of %v is %x by its bytes, %x by its words", a, got, v.Words[0].Hash)
 		}
@@ -150,10 +150,10 @@ func TestExact(t *testing.T) {
 		Of     string
 		Amount decimal.Decimal[decimal.Places2]
 	}
-	if !keyer[price](t).Exact() {
+	if !keyer[price](t).Rows().Exact() {
 		t.Error("equal decimals are the same value")
 	}
-	if keyer[[1]float64](t).Exact() {
+	if keyer[[1]float64](t).Rows().Exact() {
 		t.Error("-0 equals 0, but is another value")
 	}
 }
@@ -227,7 +227,7 @@ func TestKeysAtTheEndOfMemory(t *testing.T) {
 		for end := start; end <= page; end++ {
 			key := unsafe.String(unsafe.SliceData(memory[start:]), end-start)
 			var v batch.Vector
-			k.Normalise(&v, &key, 0, 1)
+			k.Rows().Normalise(&v, unsafe.Pointer(&key), 0, 1)
 			if got := v.Key(0); got != key {
 				t.Errorf("%q became %q", key, got)
 			}

@@ -39,15 +39,3 @@ func (c *RowCodec) ColumnAt(offset uintptr) (column int, ok bool) {
 	}
 	return 0, false
 }
-
-// IntegerColumn returns the number of the column that holds the field at an offset of the records, if that is a column of signed integers
-// or dates.
-func (c *RowCodec) IntegerColumn(offset uintptr) (column int, ok bool) {
-	if column, ok = c.ColumnAt(offset); ok {
-		switch c.fields[column].column.(type) {
-		case fixedColumn[int64], fixedColumn[int32], fixedColumn[int16], fixedColumn[int8]:
-			return column, true
-		}
-	}
-	return 0, false
-}

@@ -93,20 +93,6 @@ func (s *Sizer) Bound(first unsafe.Pointer, stride, n uintptr) (bytes int64) {
 	return bytes
 }
 
-// Load brings the beginnings of the strings of n records into the processor's cache. Its loop does nothing else, so their cache misses
-// overlap. The caller must keep the result, or the compiler removes the loads.
-func (s *Sizer) Load(first unsafe.Pointer, stride, n uintptr) (sum byte) {
-	const line = 64
-	for _, offset := range s.texts {
-		for i := range n {
-			if text := *(*string)(unsafe.Add(first, offset+i*stride)); text != "" {
-				sum += text[0] + text[min(line, len(text)-1)] + text[min(2*line, len(text)-1)]
-			}
-		}
-	}
-	return sum
-}
-
 // Texts returns the offsets of the strings in a value of type t. It returns false if the value has any other pointers, even in fields
 // without a column. Only such a value can be modified by its producer after it has been passed on.
 func Texts(t reflect.Type) (offsets []uintptr, only bool) {

@@ -1,6 +1,6 @@
 // Package extent describes and reads parts of a file that hold frames. The writer records where the frames are and how long each of them
 // is. So a reader can cut its input without trusting any header. An extent is a stream of frames with its end mark. Blocks of shuffle
-// outputs and spilled runs are lists of extents. Layout: docs/format/shuffle.md, frame.md. This package is not an API.
+// outputs and spilled runs are lists of extents. Layout: docs/format/shuffle.md, frame.md.
 package extent
 
 import "fletch/internal/base/data/frame"
