@@ -135,7 +135,7 @@ func (in dataset) call(name string, c *call.Operator, opts CallOptions[struct{}]
 	operators := requests.node - in.job.spares // services have stored idempotency keys with this number
 	c.Name, c.Version = cmp.Or(opts.Name, fmt.Sprintf("%s/%d", in.job.name, operators)), opts.Version
 	c.Unnamed, c.Timeout, c.Attempts, c.MaxFailed = opts.Name == "", opts.Timeout, opts.Attempts, opts.MaxFailed
-	c.MaxAge, c.Submitted = opts.MaxAge, in.job.submittedAt
+	c.MaxAge, c.Submitted = opts.MaxAge, func() time.Time { return in.job.submitted }
 	op := requests.withOptions(fmt.Sprintf("%q %q", opts.Name, opts.Version)).op()
 	op.Moved, op.Out, op.Calls = requests.typ.Schema(), call.OutcomeType(), &plan.Calls{Concurrency: opts.Concurrency, Saved: opts.Saved}
 	op.Write, op.Pull, count.op().Write = c.WriteRequests, c.Run, c.WriteCount

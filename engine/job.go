@@ -60,20 +60,13 @@ func (j *Job) Name() string { return j.name }
 // of NewJob, unless DeclareAt sets another one. A resumed job has the time of its first run.
 func (j *Job) Submitted() time.Time {
 	j.readTime.Store(true)
-	return j.submittedAt()
+	return j.submitted
 }
 
 // UsesTime reports whether Submitted has been called.
 //
 // UsesTime is not an API: it is exported for Fletch's own packages.
 func (j *Job) UsesTime() bool { return j.readTime.Load() }
-
-func (j *Job) submittedAt() time.Time {
-	if j.submitted.IsZero() {
-		panic("the time of the job's submission is unknown: the masters are older than this program and have to be upgraded first")
-	}
-	return j.submitted
-}
 
 // Err returns all mistakes in the graph, each with the file and line of its operator, or nil.
 func (j *Job) Err() error {
@@ -107,7 +100,7 @@ func (j *Job) Submission() (*plan.Graph, error) {
 		sum()
 	}
 	g := j.graph()
-	g.Submitted = j.submittedAt().UnixNano()
+	g.Submitted = j.submitted.UnixNano()
 	return g, nil
 }
 

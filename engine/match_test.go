@@ -149,9 +149,6 @@ func TestSubmitted(t *testing.T) {
 	if len(times) != 2 || times[0] != times[1] || times[0].Before(before.Round(0)) || times[0].Location() != time.UTC {
 		t.Errorf("the job was submitted at %v, after %v", times, before)
 	}
-	if _, err := engine.DeclareAt(declare, nil, time.Time{}); err == nil || !strings.Contains(err.Error(), "is unknown") {
-		t.Errorf("without a time the error is %v", err)
-	}
 }
 
 // sink writes records nowhere.

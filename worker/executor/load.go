@@ -166,11 +166,7 @@ func (d *description) open(open Opener) (*code, error) {
 	if err != nil {
 		return nil, err
 	}
-	submitted := time.Time{} // unknown
-	if d.graph.Submitted != 0 {
-		submitted = time.Unix(0, d.graph.Submitted)
-	}
-	job, err := engine.DeclareAt(declare, d.Args, submitted)
+	job, err := engine.DeclareAt(declare, d.Args, time.Unix(0, d.graph.Submitted))
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, fmt.Errorf("the function Job failed on this worker, but not where the job was submitted: %w%s", err, missingFile(err)))
 	}
