@@ -91,9 +91,10 @@ func holdsFloats(fields []arrow.Field) bool {
 	})
 }
 
-// aggregatePairs aggregates the values of KVs. The results are KVs, too.
-func (in dataset) aggregatePairs(kv reflect.Type, a aggregation, opts []Option) dataset {
+// reducePairs folds the values of KVs into accumulators of the same type. The results are KVs, too.
+func (in dataset) reducePairs(kv reflect.Type, a aggregation, opts []Option) dataset {
 	value := kv.Field(1)
+	a.acc, a.out = value.Type, kv
 	return in.aggregateTo(kv.Field(0).Type, batch.KeyField{Offset: value.Offset, Type: value.Type}, a, opts)
 }
 
@@ -120,19 +121,11 @@ var noValue = batch.KeyField{Type: reflect.TypeFor[aggregate.None]()}
 //
 // [Summarize] has the common aggregates ready, and its [agg.Fold] gives a result of another type than the values.
 func Reduce[K, V any](in Dataset[KV[K, V]], fold func(V, V) V, opts ...Option) Dataset[KV[K, V]] {
-	return Dataset[KV[K, V]]{d: in.d.reduce(reflect.TypeFor[KV[K, V]](), aggregate.Reducing(fold), fold != nil, opts)}
+	a := aggregation{op: "Reduce", fold: aggregate.Reducing(fold), must: reduceMust, wrong: given(fold != nil)}
+	return Dataset[KV[K, V]]{d: in.d.reducePairs(reflect.TypeFor[KV[K, V]](), a, opts)}
 }
 
-func (in dataset) reduce(kv reflect.Type, reducing aggregate.Fold, isGiven bool, opts []Option) dataset {
-	a := reduction("Reduce", kv, reducing)
-	a.wrong, a.must = given(isGiven), "the function must be associative, so that f(f(a, b), c) is f(a, f(b, c))"
-	return in.aggregatePairs(kv, a, opts)
-}
-
-// reduction returns the aggregation of KVs whose accumulator is a value.
-func reduction(op string, kv reflect.Type, reducing aggregate.Fold) aggregation {
-	return aggregation{op: op, fold: reducing, acc: kv.Field(1).Type, out: kv}
-}
+const reduceMust = "the function must be associative, so that f(f(a, b), c) is f(a, f(b, c))"
 
 // Count returns each distinct record with the number of its occurrences.
 func Count[T any](in Dataset[T], opts ...Option) Dataset[KV[T, int64]] {
@@ -162,8 +155,9 @@ func (in dataset) distinct(typ reflect.Type, opts []Option) dataset {
 func DistinctBy[K, T any](in Dataset[T], key func(T) K, opts ...Option) Dataset[T] {
 	kv := reflect.TypeFor[KV[K, T]]()
 	pairs := in.d.keyBy("DistinctBy.key", kv, exec.Keying(key), reflect.ValueOf(key))
-	a := reduction("DistinctBy", kv, aggregate.Reducing(func(first, _ T) T { return first }))
+	a := aggregation{op: "DistinctBy", fold: aggregate.Reducing(func(first, _ T) T { return first })}
 	a.selects, a.fold.Borrows = true, true
-	firsts := pairs.aggregatePairs(kv, a, opts)
-	return Dataset[T]{d: firsts.project("DistinctBy.record", a.acc, exec.Mapping(func(kv KV[K, T]) T { return kv.Value }), true)}
+	firsts := pairs.reducePairs(kv, a, opts)
+	value := exec.Mapping(func(kv KV[K, T]) T { return kv.Value })
+	return Dataset[T]{d: firsts.project("DistinctBy.record", reflect.TypeFor[T](), value, true)}
 }
