@@ -122,20 +122,7 @@ func (l *lookupJoin) build(t *exec.Task, c *crew, memory inputMemory) (any, erro
 	if err != nil {
 		return nil, err
 	}
-	in, rows, bytes := ranges[0], ranges[0].rows, ranges[0].bytes // the first range accounts for all
-	for _, next := range ranges[1:] {
-		rows, bytes, in.taken, next.taken = rows+next.rows, bytes+next.bytes, in.taken+next.taken, 0
-	}
-	if !in.take(l.join.tableBytes(l.side, rows, bytes) - bytes) {
-		return nil, errNoMemory
-	}
-	table, err := l.join.newTable(t, c, l.side, ranges...)
-	if err != nil {
-		table.release()
-		return nil, err
-	}
-	in.taken = in.unused // the table keeps the rest
-	return table, nil
+	return l.join.newLastingTable(t, c, l.side, ranges...)
 }
 
 // finish joins the records that were spilled.

@@ -31,8 +31,11 @@ func (j *Operator) runInLoop(t *exec.Task, side int, srcs [2]exec.Source, to exe
 		memory = t.Share.Pool().NewCache()
 		in := &joinInput{task: t, memory: memory, src: srcs[side], kept: true}
 		defer in.release()
-		var err error
-		if table, err = j.newKeptTable(t, side, in); errors.Is(err, errNoMemory) {
+		err := in.fillAll()
+		if err == nil {
+			table, err = j.newLastingTable(t, nil, side, in)
+		}
+		if errors.Is(err, errNoMemory) {
 			srcs[side] = in // it repeats what it has read
 		} else if err != nil {
 			return err
@@ -74,22 +77,4 @@ func (s *countedSource) Next() (arrow.Record, error) {
 		s.rows += rec.NumRows()
 	}
 	return rec, err
-}
-
-// newKeptTable makes a table that outlasts its input, or returns errNoMemory. The table takes over the input's memory.
-func (j *Operator) newKeptTable(t *exec.Task, side int, in *joinInput) (*joinTable, error) {
-	if err := in.fillAll(); err != nil {
-		return nil, err
-	}
-	if !in.take(j.tableBytes(side, in.rows, in.bytes) - in.bytes) {
-		return nil, errNoMemory
-	}
-	table, err := j.newTable(t, nil, side, in)
-	if err != nil {
-		table.release()
-		return nil, err
-	}
-	in.give(in.unused)
-	in.taken = 0
-	return table, nil
 }

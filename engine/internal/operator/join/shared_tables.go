@@ -60,7 +60,7 @@ func (s *sharedTables) Close() {
 func (s *sharedTables) get(t *exec.Task, node, exchange int, constant bool, build buildTable) (any, error) {
 	for id := (tableID{node, exchange, t.Writers(exchange)}); ; {
 		var err error
-		x, added := s.find(t, id, exchange, constant)
+		x, added := s.find(t, id, constant)
 		if added {
 			err = s.lead(t, id, x, build)
 		} else {
@@ -76,7 +76,7 @@ func (s *sharedTables) get(t *exec.Task, node, exchange int, constant bool, buil
 }
 
 // find returns the entry of a table, and adds it if there is none.
-func (s *sharedTables) find(t *exec.Task, id tableID, exchange int, constant bool) (x *sharedTable, added bool) {
+func (s *sharedTables) find(t *exec.Task, id tableID, constant bool) (x *sharedTable, added bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if x := s.mu.tables[id]; x != nil {
@@ -94,7 +94,7 @@ func (s *sharedTables) find(t *exec.Task, id tableID, exchange int, constant boo
 		}
 	}
 	pool := t.Share.Pool()
-	x = &sharedTable{memory: pool.NewCommon(), crew: newCrew(max(min(t.Partitions(exchange), pool.Cores(), maxCrew), 1))}
+	x = &sharedTable{memory: pool.NewCommon(), crew: newCrew(max(min(t.Partitions(id.exchange), pool.Cores(), maxCrew), 1))}
 	x.keeper, s.mu.tables[id] = keeper, x
 	return x, true
 }

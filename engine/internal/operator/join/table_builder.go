@@ -101,6 +101,26 @@ func (j *Operator) newTable(t *exec.Task, c *crew, side int, inputs ...*joinInpu
 	return b.joinTable, nil
 }
 
+// newLastingTable makes a table that outlasts its inputs, which are in memory, or returns errNoMemory. The table takes
+// over their memory.
+func (j *Operator) newLastingTable(t *exec.Task, c *crew, side int, inputs ...*joinInput) (*joinTable, error) {
+	in, rows, bytes := inputs[0], inputs[0].rows, inputs[0].bytes // the first input accounts for all
+	for _, next := range inputs[1:] {
+		rows, bytes, in.taken, next.taken = rows+next.rows, bytes+next.bytes, in.taken+next.taken, 0
+	}
+	if !in.take(j.tableBytes(side, rows, bytes) - bytes) {
+		return nil, errNoMemory
+	}
+	table, err := j.newTable(t, c, side, inputs...)
+	if err != nil {
+		table.release()
+		return nil, err
+	}
+	in.give(in.unused)
+	in.taken = 0
+	return table, nil
+}
+
 // divide makes a part for each input.
 func (b *tableBuilder) divide(inputs []*joinInput) {
 	b.parts = make([]tablePart, len(inputs))
