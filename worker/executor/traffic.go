@@ -7,7 +7,6 @@ import (
 
 	"fletch/internal/base/diag/outage"
 	stores "fletch/internal/base/diag/traffic"
-	"fletch/internal/base/files/provider"
 	"fletch/internal/cluster/api"
 )
 
@@ -20,9 +19,6 @@ type traffic struct {
 // reportTraffic sends the totals and the status of the stores, if there is news.
 func (x *executor) reportTraffic() {
 	m := &api.TrafficReport{Totals: map[string]*api.StoreTraffic{}}
-	for scheme, t := range provider.Totals() { // a job's own providers are only here
-		m.Totals[api.Text(scheme)] = &api.StoreTraffic{Requests: t.Requests, ReadBytes: t.Read, WrittenBytes: t.Written}
-	}
 	for scheme, t := range stores.Totals() {
 		m.Totals[scheme] = &api.StoreTraffic{Requests: t.Requests, ReadBytes: t.Read, WrittenBytes: t.Written, Failures: t.Failures, Retries: t.Retries}
 	}

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"sync"
 
-	"fletch/internal/base/diag/traffic"
 	"fletch/internal/base/files/fileref"
 	"fletch/internal/base/files/provider"
 )
@@ -20,14 +19,13 @@ type Open func(ctx context.Context, bucket string, options url.Values) (Client, 
 func Register(scheme string, open Open, options ...string) {
 	options = append(slices.Clone(options), fileref.SingleWriter)
 	provider.Register(scheme, &store{
-		scheme: scheme, open: open, options: options, clients: map[name]*opened{},
+		open: open, options: options, clients: map[name]*opened{},
 		shared: shared{tasks: map[identity]int{}}, prefetches: make(chan struct{}, maxPrefetches),
 	})
 }
 
 // store is a publish.Store for all buckets of a scheme.
 type store struct {
-	scheme  string
 	open    Open
 	options []string
 
@@ -80,10 +78,4 @@ func (s *store) client(ctx context.Context, n name) (Client, error) {
 	}
 	o.client = withProbe(o.client)
 	return o.client, nil
-}
-
-// Traffic implements provider.Metered.
-func (s *store) Traffic() provider.Traffic {
-	t := traffic.Totals()[s.scheme]
-	return provider.Traffic{Requests: t.Requests, Read: t.Read, Written: t.Written}
 }

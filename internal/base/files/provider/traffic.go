@@ -2,62 +2,48 @@ package provider
 
 import (
 	"sync"
+
+	"fletch/internal/base/diag/traffic"
 )
-
-// Traffic is what a process has exchanged with a store. Stores charge for requests, and for bytes that leave them.
-type Traffic struct{ Requests, Read, Written int64 }
-
-func (t Traffic) minus(o Traffic) Traffic {
-	return Traffic{t.Requests - o.Requests, t.Read - o.Read, t.Written - o.Written}
-}
-
-// Metered is a Provider that counts its traffic since the process began.
-type Metered interface{ Traffic() Traffic }
-
-// Totals returns the traffic of this process with each store that it has used, by scheme.
-func Totals() map[string]Traffic {
-	providers.RLock()
-	defer providers.RUnlock()
-	all := map[string]Traffic{}
-	for scheme, p := range providers.byScheme {
-		if m, ok := p.(Metered); ok {
-			if t := m.Traffic(); t.Requests > 0 {
-				all[scheme] = t
-			}
-		}
-	}
-	return all
-}
 
 // billed is the traffic that Bill has returned.
 var billed = struct {
 	sync.Mutex
-	byScheme map[string]Traffic
-}{byScheme: map[string]Traffic{}}
+	byScheme map[string]traffic.Total
+}{byScheme: map[string]traffic.Total{}}
 
-// The suffixes of the counter names that Bill returns. Each follows a scheme.
-const (
-	requests     = " requests"
-	bytesRead    = " bytes read"
-	bytesWritten = " bytes written"
-)
-
-// Bill returns the traffic since the last call, as counters of a job.
+// Bill returns the traffic with object stores since the last call, as counters of a job. Stores charge for requests,
+// and for bytes that leave them.
 func Bill() map[string]int64 {
 	billed.Lock()
 	defer billed.Unlock()
 	var counters map[string]int64
-	for scheme, now := range Totals() {
-		t := now.minus(billed.byScheme[scheme])
+	for scheme, now := range traffic.Totals() {
+		if !isStore(scheme) {
+			continue
+		}
+		was := billed.byScheme[scheme]
 		billed.byScheme[scheme] = now
-		for name, n := range map[string]int64{requests: t.Requests, bytesRead: t.Read, bytesWritten: t.Written} {
+		for suffix, n := range map[string]int64{
+			" requests":      now.Requests - was.Requests,
+			" bytes read":    now.Read - was.Read,
+			" bytes written": now.Written - was.Written,
+		} {
 			if n > 0 {
 				if counters == nil {
 					counters = map[string]int64{}
 				}
-				counters[scheme+name] = n
+				counters[scheme+suffix] = n
 			}
 		}
 	}
 	return counters
+}
+
+// isStore tells object stores from web servers and catalogs, whose traffic is counted too.
+func isStore(scheme string) bool {
+	providers.RLock()
+	defer providers.RUnlock()
+	_, hasFolders := providers.byScheme[scheme].(FolderProvider)
+	return hasFolders
 }

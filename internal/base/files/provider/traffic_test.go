@@ -1,40 +1,31 @@
 package provider_test
 
 import (
-	"context"
-	"errors"
 	"maps"
-	"sync/atomic"
 	"testing"
 
+	"fletch/internal/base/diag/traffic"
 	"fletch/internal/base/files/provider"
 )
 
-// metered is a provider that only counts.
-type metered struct{ requests, read atomic.Int64 }
-
-func (*metered) List(context.Context, string) ([]provider.Info, error) {
-	return nil, errors.New("no files")
+// metered stands for an object store.
+type metered struct {
+	provider.Provider
+	provider.FolderProvider
 }
 
-func (*metered) Open(context.Context, string) (provider.File, error) {
-	return nil, errors.New("no files")
-}
-
-func (m *metered) Traffic() provider.Traffic {
-	return provider.Traffic{Requests: m.requests.Load(), Read: m.read.Load()}
-}
-
-// TestBill returns each request once.
+// TestBill returns each request to a store once, and none to others.
 func TestBill(t *testing.T) {
-	m := new(metered)
-	provider.Register("metered", m)
+	provider.Register("metered", metered{})
+	defer provider.Unregister("metered")
+	m := traffic.Of("metered")
 	if bill := provider.Bill(); len(bill) > 0 {
 		t.Errorf("nothing was read: %v", bill)
 	}
 	for range 2 {
-		m.requests.Add(3)
-		m.read.Add(100)
+		m.Requests.Add(3)
+		m.Read.Add(100)
+		traffic.Of("catalog").Requests.Add(1)
 		bill := provider.Bill()
 		if want := map[string]int64{"metered requests": 3, "metered bytes read": 100}; !maps.Equal(bill, want) {
 			t.Errorf("billed %v, want %v", bill, want)
