@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"fletch/internal/base/files/provider"
+	"fletch/internal/base/plan"
 )
 
 // version identifies the content of a file. If the server can't send parts of a file, or does not say which content it sends, the file is read as
@@ -35,13 +35,13 @@ func (v version) String() string {
 		kind = "whole"
 	}
 	if v.header == "" {
-		return fmt.Sprintf("%s %d %s", kind, v.size, provider.UnknownVersion)
+		return fmt.Sprintf("%s %d %s", kind, v.size, plan.UnknownVersion)
 	}
 	return fmt.Sprintf("%s %d %s %s", kind, v.size, v.header, v.value)
 }
 
 func parseVersion(text string) (v version) {
-	fields := append(strings.SplitN(strings.TrimSuffix(text, provider.UnknownVersion), " ", 4), "", "", "", "")
+	fields := append(strings.SplitN(strings.TrimSuffix(text, plan.UnknownVersion), " ", 4), "", "", "", "")
 	v.whole, v.header, v.value = fields[0] == "whole", fields[2], fields[3]
 	v.size, _ = strconv.ParseInt(fields[1], 10, 64) //nolint:errcheck // String wrote it
 	return v

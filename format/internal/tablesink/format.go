@@ -13,7 +13,7 @@ import (
 
 	"fletch/format/internal/cast"
 	"fletch/format/internal/table"
-	"fletch/internal/base/files/publish"
+	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/plan"
 )
 
@@ -157,7 +157,7 @@ type File struct {
 // conflict makes a later run compute the records again.
 type conflict struct{ error }
 
-func (c conflict) Unwrap() []error { return []error{c.error, publish.ErrConflict} }
+func (c conflict) Unwrap() []error { return []error{c.error, manifest.ErrConflict} }
 
 // Conflict returns the error of a commit that another writer's change has made impossible.
 func Conflict(format string, args ...any) error {

@@ -4,12 +4,7 @@ package fileref
 
 import (
 	"strings"
-
-	"fletch/internal/base/plan"
 )
-
-// UnknownVersion ends a version that is only a hint: see plan.FileRange.HasVersion.
-const UnknownVersion = plan.UnknownVersion
 
 // ImmutableVersion begins the version of a file that is never replaced, such as one of a table. A store is not asked to check it.
 const ImmutableVersion = "immutable-"

@@ -11,7 +11,7 @@ import (
 	"fletch/internal/base/plan"
 )
 
-// CheckRemoval returns an error that wraps publish.ErrConflict if a file with rows that a repair removes was deleted or
+// CheckRemoval returns an error that wraps manifest.ErrConflict if a file with rows that a repair removes was deleted or
 // changed, and another if a rebuild would leave rows behind. It changes nothing.
 func CheckRemoval(ctx context.Context, loc plan.Location, r plan.Removal) error {
 	if r.All {

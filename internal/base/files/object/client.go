@@ -80,8 +80,6 @@ type Limits struct {
 	Unordered bool
 	// TokensOnly means that List ignores Cursor.After.
 	TokensOnly bool
-	// OnePage means that List returns all objects at once.
-	OnePage bool
 	// ChunkBytes is the size that all chunks but the last one must have. 0: sizes may differ.
 	ChunkBytes int
 	// ThirdParty means that the server is not that of the cloud whose protocol it speaks, so its conditional writes are probed.

@@ -9,7 +9,6 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/base/files/manifest"
-	"fletch/internal/base/files/publish"
 )
 
 // The first manifest of a job may land after the job's process has ended, and only another manifest can prevent that.
@@ -49,7 +48,7 @@ func checkNoLateManifest(m manifest.Manifest, there survey) error {
 		return nil
 	}
 	return fault.Permanentf("%w: the commit of the failed job %s has reached the store late, so this job has "+
-		"published nothing: run it again only if it writes other records", publish.ErrConflict, m.Job)
+		"published nothing: run it again only if it writes other records", manifest.ErrConflict, m.Job)
 }
 
 // noteOrphans remembers if other jobs have left parts that m does not name. Other programs read those, so this job

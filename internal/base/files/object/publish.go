@@ -78,7 +78,7 @@ func (o *output) explain(ctx context.Context, err error) error {
 		return err
 	}
 	if m.HasRun(o.loc.Update) {
-		err = fault.Permanentf("publish output %s: %w", o.name, publish.ErrDuplicate)
+		err = fault.Permanentf("publish output %s: %w", o.name, manifest.ErrDuplicate)
 	}
 	if lost {
 		return fmt.Errorf("%w: %w", publish.ErrNotStaged, err)

@@ -8,6 +8,7 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/files/object"
 	"fletch/internal/base/files/publish"
 	"fletch/internal/base/plan"
@@ -105,7 +106,7 @@ func TestLateManifest(t *testing.T) {
 			continue
 		}
 		faulttest.Want(t, err, fault.Permanent, "left as it is")
-		if errors.Is(err, publish.ErrConflict) != (mode == plan.Replace) {
+		if errors.Is(err, manifest.ErrConflict) != (mode == plan.Replace) {
 			t.Errorf("mode %d: %v", mode, err)
 		}
 		if err := o.Abort(); err != nil || text != theirs || len(b.keys(t)) != 1 {

@@ -13,7 +13,7 @@ import (
 // Version returns a text that changes when the content of a listed file does, and is the same in every listing until then. It is empty for
 // standard input, and if the file's provider knows no versions.
 func Version(r plan.FileRange) string {
-	if r.Stamp == "" || strings.HasSuffix(r.Stamp, UnknownVersion) || StdinOf(r.Path) != nil {
+	if r.Stamp == "" || strings.HasSuffix(r.Stamp, plan.UnknownVersion) || StdinOf(r.Path) != nil {
 		return ""
 	}
 	if s, ok := localfs.ParseStamp(r.Stamp); ok && SchemeOf(r.Path) == "" {

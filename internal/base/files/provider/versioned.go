@@ -3,17 +3,13 @@ package provider
 import (
 	"context"
 
-	"fletch/internal/base/files/fileref"
 	"fletch/internal/base/plan"
 )
-
-// UnknownVersion ends an Object.Version that is only a hint, because the content may change while it stays the same.
-const UnknownVersion = fileref.UnknownVersion
 
 // Object is a file with a version, so that its provider can detect when it is replaced.
 type Object struct {
 	Info
-	// Version changes whenever the content does. It is opaque to all but the provider.
+	// Version changes whenever the content does. It is opaque to all but the provider. See plan.UnknownVersion.
 	Version string
 	// Whole means that the file can only be read sequentially, so one task reads all of it.
 	Whole bool

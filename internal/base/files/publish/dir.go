@@ -270,7 +270,7 @@ func (o *dirOutput) explain(err error) error {
 		if err := o.syncName(); err != nil { // the caller takes a duplicate for a success
 			return err
 		}
-		err = o.wrap(fault.Permanentf("%w", ErrDuplicate))
+		err = o.wrap(fault.Permanentf("%w", manifest.ErrDuplicate))
 	}
 	if lost {
 		return fmt.Errorf("%w: %w", ErrNotStaged, err)

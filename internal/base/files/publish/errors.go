@@ -3,8 +3,6 @@ package publish
 import (
 	"errors"
 	"fmt"
-
-	"fletch/internal/base/files/manifest"
 )
 
 // An error of Publish wraps one of these, unless the job has certainly not published the output. A user who takes a published output for a
@@ -17,9 +15,6 @@ var (
 	// ErrMaybePublished means that this process can't tell whether the output is published.
 	ErrMaybePublished = errors.New("may be published")
 )
-
-// ErrDuplicate is wrapped by the error of Publish if the output already has the run of the location's Update. Nothing was changed.
-var ErrDuplicate = manifest.ErrDuplicate
 
 // ErrNotStaged is wrapped by the error of Publish if the job's staged parts or its reservation are gone, and the output does not have the job's
 // commit. No later call can succeed. On a cluster, a machine that lacks the output's file system says the same.

@@ -18,10 +18,6 @@ import (
 	"fletch/internal/base/sys/vfs"
 )
 
-// ErrConflict is wrapped by the error of a commit if the output's position is no longer the one from which the job has
-// read.
-var ErrConflict = manifest.ErrConflict
-
 // OpenLedger reads the ledger of an output of files.
 func OpenLedger(ctx context.Context, loc plan.Location) (*ledger.Ledger, error) {
 	output, err := OpenConsumed(ctx, loc)

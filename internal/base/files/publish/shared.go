@@ -10,6 +10,7 @@ import (
 	"fletch/fault"
 	"fletch/internal/base/files/leases"
 	"fletch/internal/base/files/localfs"
+	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/files/partfile"
 	"fletch/internal/base/files/pathname"
 	"fletch/internal/base/plan"
@@ -183,7 +184,7 @@ type adoptedOutput struct{ *dirOutput }
 
 func (o *adoptedOutput) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 	err := o.dirOutput.Publish(parts, quarantine...)
-	if err == nil || errors.Is(err, ErrPublished) || errors.Is(err, ErrDuplicate) {
+	if err == nil || errors.Is(err, ErrPublished) || errors.Is(err, manifest.ErrDuplicate) {
 		return err
 	}
 	missing := o.staging.check()

@@ -43,6 +43,8 @@ type StoreOutput interface {
 	CheckRemoval(ctx context.Context, r plan.Removal) error
 	// Reservations is the function Reservations for this output.
 	Reservations(ctx context.Context) (ids []string, _ error)
+	// IgnoresConditions is the function of that name for this output.
+	IgnoresConditions(ctx context.Context) (bool, error)
 }
 
 // storeOutput returns an output in a store, or one on a file system that is committed by manifest. It returns nil for
@@ -70,14 +72,10 @@ func storeOutput(jobID string, loc plan.Location) (StoreOutput, error) {
 // errors.ErrUnsupported if the store refuses them.
 func IgnoresConditions(ctx context.Context, loc plan.Location) (bool, error) {
 	o, err := storeOutput("probe", loc)
-	if o, ok := o.(prober); ok && err == nil {
-		return o.IgnoresConditions(ctx)
+	if o == nil || err != nil {
+		return false, err
 	}
-	return false, err
-}
-
-type prober interface {
-	IgnoresConditions(ctx context.Context) (bool, error)
+	return o.IgnoresConditions(ctx)
 }
 
 // executorOutput is an output in a store for an executor, which only creates parts.

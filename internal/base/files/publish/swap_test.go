@@ -532,7 +532,7 @@ func TestReplacesNothingThatAppeared(t *testing.T) {
 		part := writePart(t, o, "a", 0, "new")
 		publishText(t, "job-0", at(path), "old")
 		faulttest.Want(t, o.Publish([]plan.Part{part}), fault.Permanent, path, "run the job again")
-		if err := o.Publish([]plan.Part{part}); !errors.Is(err, ErrConflict) {
+		if err := o.Publish([]plan.Part{part}); !errors.Is(err, manifest.ErrConflict) {
 			t.Errorf("no conflict: %v", err)
 		}
 		wantParts(t, kinds[0], path, "old")

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"fletch/internal/base/files/jobinput"
+	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/files/publish"
 	"fletch/internal/base/plan"
 )
@@ -62,7 +63,7 @@ func testCopies(t *testing.T, path string) {
 	must(t, err)
 	publishTexts(t, "words-3-0", arrive("c", "b", 2), "c\n")
 	o, parts := begin(t, "late-1-0", late, false)
-	wantError(t, o.Publish(parts), publish.ErrConflict)
+	wantError(t, o.Publish(parts), manifest.ErrConflict)
 	must(t, o.Abort())
 	publishTexts(t, "copy-1-0", beside, "a\nb\n")
 	wantNew(t, input, other, 1, 2)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"fletch/internal/base/files/leases"
+	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/files/publish"
 	"fletch/internal/base/plan"
 )
@@ -203,7 +204,7 @@ func testUpdates(t *testing.T, path string) {
 	repeats := func(mode plan.Mode, run string) {
 		t.Helper()
 		_, err := try(mode, plan.Update{Run: run}, "again")
-		wantError(t, err, publish.ErrDuplicate)
+		wantError(t, err, manifest.ErrDuplicate)
 	}
 	move := func(from, to string) plan.Update {
 		return plan.Update{Positions: []plan.Advance{{Source: "log", From: from, To: to}}}

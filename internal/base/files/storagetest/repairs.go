@@ -53,7 +53,7 @@ func testInexactRepair(t *testing.T, path string) {
 		t.Helper()
 		commit := Run{Job: "a-2-0", Name: "a", Parts: []string{"A"}, Redoes: "a-1-0"}.Stage(t, path)
 		for _, err := range []error{jobinput.CheckRemoval(ctx, loc, removal), commit()} {
-			if wantError(t, err, publish.ErrConflict); !strings.Contains(fmt.Sprint(err), name+" "+why) {
+			if wantError(t, err, manifest.ErrConflict); !strings.Contains(fmt.Sprint(err), name+" "+why) {
 				t.Errorf("the error is %v, want that %s %s", err, name, why)
 			}
 		}

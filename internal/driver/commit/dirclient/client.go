@@ -66,7 +66,7 @@ func New(dir string) *Client {
 }
 
 // Limits implements object.Client.
-func (*Client) Limits() object.Limits { return object.Limits{Unordered: true, OnePage: true} }
+func (*Client) Limits() object.Limits { return object.Limits{Unordered: true} }
 
 func (c *Client) path(key string) string { return filepath.Join(c.root, key) }
 

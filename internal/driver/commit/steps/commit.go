@@ -8,6 +8,7 @@ import (
 
 	"fletch/internal/base/coord/outcome"
 	"fletch/internal/base/diag/failpoint"
+	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/files/publish"
 	"fletch/internal/base/plan"
 	"fletch/internal/driver/commit/runs"
@@ -106,7 +107,7 @@ func (r *run) commitDecided(ctx context.Context, n *plan.Node, o runs.Output, re
 	err := named(n, r.sinkAs(n, o.ID, to).Commit(ctx, o.Parts, o.Quarantine))
 	if err == nil {
 		failpoint.Pass(failpoint.SinkCommitted)
-	} else if errors.Is(err, publish.ErrDuplicate) {
+	} else if errors.Is(err, manifest.ErrDuplicate) {
 		err = nil
 	}
 	got := r.classify(n, err, repeated)

@@ -6,6 +6,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/base/coord/outcome"
+	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/files/publish"
 	"fletch/internal/base/plan"
 )
@@ -57,7 +58,7 @@ func (j *Job) failureOf(err error) failure {
 
 func isLost(err error) bool {
 	return errors.Is(err, publish.ErrNotStaged) || errors.Is(err, exec.ErrNotStaged) ||
-		errors.Is(err, publish.ErrConflict)
+		errors.Is(err, manifest.ErrConflict)
 }
 
 // provesUnpublished reports whether a failure shows that no try has committed the sink.

@@ -138,7 +138,8 @@ func testList(t *testing.T, c object.Client) {
 		t.Errorf("listed %d objects, want %d", len(found), objects)
 	}
 	page, err := c.List(t.Context(), "list/", object.Cursor{})
-	if err != nil || page.Next == "" != c.Limits().OnePage {
+	_, onePage := c.(object.FileClient)
+	if err != nil || page.Next == "" != onePage {
 		t.Fatalf("the first page: %v, next %q", err, page.Next)
 	}
 	found := keys(list(t, c, "list/", object.Cursor{Token: page.Next, After: "list/1003"}))
