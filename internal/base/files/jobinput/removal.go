@@ -11,8 +11,8 @@ import (
 	"fletch/internal/base/plan"
 )
 
-// CheckRemoval returns an error that wraps manifest.ErrConflict if a file with rows that a repair removes was deleted or
-// changed, and another if a rebuild would leave rows behind. It changes nothing.
+// CheckRemoval returns an error that wraps manifest.ErrConflict if a file with rows that a repair removes was deleted
+// or changed, and another if a rebuild would leave rows behind. It changes nothing.
 func CheckRemoval(ctx context.Context, loc plan.Location, r plan.Removal) error {
 	if r.All {
 		if err := checkAllNamed(ctx, loc); err != nil {

@@ -14,7 +14,8 @@ import (
 // IsUnseen reports whether err says that a name is missing, or is hidden from this user.
 func IsUnseen(err error) bool { return IsMissing(err) || errors.Is(err, os.ErrPermission) }
 
-// IsGone reports whether a file was removed. NFS says ESTALE if another machine has done that.
+// IsGone reports whether a file was removed. NFS says ESTALE if another machine has done that, and
+// another file may have the name by now.
 func IsGone(err error) bool { return errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.ESTALE) }
 
 // OfMachine marks errors from the file system of an input or output as specific to this machine. The file system may be

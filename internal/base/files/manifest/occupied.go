@@ -11,13 +11,23 @@ import (
 
 // Exists returns the error for an output that already exists. It matches fs.ErrExist, but its text says what to do.
 func Exists(path string) error {
-	return fault.WithClass(fault.Permanent, occupied("output directory "+path+" already exists: remove it, choose another, or replace it with --overwrite"))
+	return fault.Permanentf("output directory %s already exists: remove it, choose another, or replace it with "+
+		"--overwrite%.0w", path, fs.ErrExist)
 }
 
-type occupied string
+// MayNotChange returns the error for an existing output that a job can't replace or append to.
+func MayNotChange(path string, mode plan.Mode, reason string) error {
+	verb := [...]string{plan.Replace: "replace", plan.Append: "append to"}[mode]
+	return fault.Permanentf("output %s exists, and the job may not %s it: %s", path, verb, reason)
+}
 
-func (e occupied) Error() string      { return string(e) }
-func (occupied) Is(target error) bool { return target == fs.ErrExist }
+// Foreign is such a reason: the output has something that no job has written.
+func Foreign(path string) string {
+	return path + " is not part of an output: move it away or choose another output"
+}
+
+// NotAnOutput is the reason if a job would replace a directory without a manifest.
+const NotAnOutput = "it has no file " + Name + ", so it is not the output of a job: remove it or choose another output"
 
 // CheckCompatible refuses to add parts to those of another format, or to mix parts with directories of parts: nothing could read them all.
 func (m Manifest) CheckCompatible(path string, loc plan.Location) error {

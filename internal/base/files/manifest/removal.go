@@ -46,12 +46,7 @@ func (m Manifest) Removable(r plan.Removal, sizes Sizes) (names []string, _ erro
 	return names, nil
 }
 
+// changedPart matches ErrConflict, but does not blame another job.
 func changedPart(name, how string) error {
-	return fault.WithClass(fault.Permanent, conflict("the run's file "+name+" "+how))
+	return fault.Permanentf("the run's file %s %s%.0w", name, how, ErrConflict)
 }
-
-// conflict matches ErrConflict, but does not blame another job.
-type conflict string
-
-func (e conflict) Error() string      { return string(e) }
-func (conflict) Is(target error) bool { return target == ErrConflict }

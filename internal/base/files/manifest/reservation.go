@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"errors"
 	"path"
 	"regexp"
 	"slices"
@@ -66,6 +67,10 @@ type Reservation struct {
 	// Process is the process that the output belongs to. It is empty if any process may finish it.
 	Process string `json:"process,omitempty"`
 }
+
+// ErrDamagedReservation follows the name of a reservation that can't be parsed.
+var ErrDamagedReservation = errors.New("is damaged: if no job is running, clear it with fletch runs abandon " +
+	"and the arguments of the job that writes there")
 
 // ParseTombstone takes apart the name of a tombstone.
 func ParseTombstone(name string) (job string, created time.Time, ok bool) {

@@ -43,7 +43,8 @@ var errPinned = errors.New("the reservation is pinned")
 func (o *output) markAborted(ctx context.Context) error {
 	for tries := 0; ; tries++ {
 		holder, version, err := o.holder(ctx)
-		if errors.Is(err, errDamaged) && o.jobID == unknownJob { // its job may be about to commit, even without parts
+		if errors.Is(err, manifest.ErrDamagedReservation) && o.jobID == unknownJob {
+			// Its job may be about to commit, even without parts.
 			unknown := manifest.Reservation{Job: unknownJob, Mode: plan.Append}
 			holder, err = reserved{Reservation: unknown, Empty: true}, nil
 		}

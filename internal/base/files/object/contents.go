@@ -151,7 +151,6 @@ func (o *output) vacant(ctx context.Context) (m manifest.Manifest, version strin
 
 // check returns an error if the job may not change what is there: see publish/previous.go.
 func (o *output) check(c contents, named map[string]bool) error {
-	const verb = "output %s exists, and the job may not %s it: %s"
 	there := false
 	_, complete := c.files[manifestName]
 	for _, name := range slices.Sorted(maps.Keys(c.files)) {
@@ -163,18 +162,17 @@ func (o *output) check(c contents, named map[string]bool) error {
 		case o.loc.Mode == plan.Create:
 			return manifest.Exists(o.name.String())
 		case !inColumns(path.Dir(name)), o.loc.Mode == plan.Replace && !manifest.IsReplaceable(path.Base(name)):
-			return fault.Permanentf(verb, o.name, verbs[o.loc.Mode], o.name.with(o.key(name)).String()+" is not part of an output: move it away or choose another output")
+			reason := manifest.Foreign(o.name.with(o.key(name)).String())
+			return manifest.MayNotChange(o.name.String(), o.loc.Mode, reason)
 		case o.name.isPath() && !complete && !named[name] && manifest.IsAttemptPart(path.Base(name)):
-			return fault.Permanentf(verb, o.name, verbs[o.loc.Mode], manifest.Lost(name))
+			return manifest.MayNotChange(o.name.String(), o.loc.Mode, manifest.Lost(name))
 		}
 	}
 	if there && !complete && o.loc.Mode == plan.Replace {
-		return fault.Permanentf(verb, o.name, verbs[o.loc.Mode], "it has no file "+manifestName+", so it is not the output of a job: remove it or choose another output")
+		return manifest.MayNotChange(o.name.String(), o.loc.Mode, manifest.NotAnOutput)
 	}
 	return nil
 }
-
-var verbs = [...]string{plan.Replace: "replace", plan.Append: "append to"}
 
 // inColumns reports whether a directory in an output is the output itself, or one such as country=DE.
 func inColumns(dir string) bool {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"fletch/internal/base/coord/lease"
+	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/files/object/retry"
 	"fletch/internal/base/files/publish"
 )
@@ -82,7 +83,7 @@ const unknownJob = "unknown"
 // Reservations is publish.Reservations.
 func (o *output) Reservations(ctx context.Context) ([]string, error) {
 	holder, _, err := o.holder(ctx)
-	if errors.Is(err, errDamaged) {
+	if errors.Is(err, manifest.ErrDamagedReservation) {
 		return []string{unknownJob}, nil
 	}
 	if err != nil || holder.Job == "" || holder.expires() {

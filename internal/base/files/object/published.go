@@ -97,7 +97,7 @@ func (l *listing) dropUnpublished(ctx context.Context, objects []Object, before 
 		var r manifest.Reservation
 		if err := json.Unmarshal(text, &r); err != nil {
 			return nil, false, fault.Permanentf("input %v: the reservation %v %w (%w)",
-				l.name, l.name.with(dir+reservedName), errDamaged, err)
+				l.name, l.name.with(dir+reservedName), manifest.ErrDamagedReservation, err)
 		}
 		counts, err := l.published(ctx, dir, r)
 		if err != nil {

@@ -140,9 +140,6 @@ func (o *output) Sweep() error {
 	return o.of(holder).Abort()
 }
 
-var errDamaged = errors.New("is damaged: if no job is running, clear it with fletch runs abandon " +
-	"and the arguments of the job that writes there")
-
 // holder returns the reservation and its version. Both are empty if there is none.
 func (o *output) holder(ctx context.Context) (r reserved, version string, err error) {
 	text, version, err := o.read(ctx, o.key(reservedName))
@@ -150,7 +147,7 @@ func (o *output) holder(ctx context.Context) (r reserved, version string, err er
 		return r, "", nil
 	}
 	if err == nil && (json.Unmarshal(text, &r) != nil || r.Job == "") {
-		err = fault.Permanentf("the reservation %s %w", o.name.with(o.key(reservedName)), errDamaged)
+		err = fault.Permanentf("the reservation %s %w", o.name.with(o.key(reservedName)), manifest.ErrDamagedReservation)
 	}
 	return r, version, err
 }

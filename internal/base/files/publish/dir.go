@@ -36,7 +36,7 @@ import (
 // Any number of processes may publish it, one after the other or at once, but always with the same parts. Invariants:
 //
 //  1. The output's name never refers to an incomplete directory. A single rename makes the parts visible: that is the commit point. If the
-//     name is taken and the job may replace or append, the commit point is an exchange: see output_swap.go.
+//     name is taken and the job may replace or append, the commit point is an exchange: see swap.go.
 //  2. The directory's files and their names are durable before the commit point. Otherwise a crash of the machine could keep the rename,
 //     and lose what was renamed.
 //  3. Publish returns nil only after it has synced the output's name, even if another process has renamed it. That one may have died first.

@@ -31,7 +31,7 @@ import (
 //
 // Where locks may be local to a machine, the holder of the lock looks for announced jobs too.
 //
-// macOS has no marks. output_marks.go stands in for them.
+// macOS has no marks. marks.go stands in for them.
 const (
 	// lockWait is how long a process waits for the lock of an output before it looks who may hold it.
 	lockWait = time.Second

@@ -48,7 +48,8 @@ func CheckNothingLost(ctx context.Context, dir string) error {
 
 func findLost(dir string) error {
 	staged, err := ReadStaged(dir)
-	if err != nil && !localfs.IsUnseen(err) && !errors.Is(err, errDamagedReservation) { // runs abandon must get past that
+	damaged := errors.Is(err, manifest.ErrDamagedReservation) // runs abandon must get past that
+	if err != nil && !localfs.IsUnseen(err) && !damaged {
 		return err
 	}
 	_, err = localfs.LstatCurrent(dir, filepath.Join(dir, manifest.Name))
@@ -124,7 +125,7 @@ func checkHistoryKept(path string, loc plan.Location) error {
 		base := filepath.Base(name)
 		isOurs := manifest.IsSwappedPart(base) || !loc.ByManifest && manifest.IsAttemptPart(base)
 		if isOurs && localfs.IsRemoved(filepath.Join(path, manifest.Name)) { // another job may have just made the output
-			return mayNotChange(path, loc.Mode, manifest.Lost(name))
+			return manifest.MayNotChange(path, loc.Mode, manifest.Lost(name))
 		}
 	}
 	return nil

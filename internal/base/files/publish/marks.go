@@ -17,7 +17,7 @@ import (
 //	.<base>.fletch-<job>/mark-<16 hex digits>-<inode of the output>
 //
 // Like a mark, this lock ends with its process, and is in place before the publisher looks for rivals: see
-// output_lock.go.
+// lock.go.
 type marklessDir struct {
 	vfs.File
 	mark vfs.File // nil unless this publisher has bypassed the lock

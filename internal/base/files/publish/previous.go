@@ -11,7 +11,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/fault"
 	"fletch/internal/base/files/localfs"
 	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/plan"
@@ -51,12 +50,7 @@ func checkExisting(path string, mode plan.Mode, refuse func() (reason string, _ 
 	case mode == plan.Create:
 		return manifest.Exists(path)
 	}
-	return mayNotChange(path, mode, reason)
-}
-
-func mayNotChange(path string, mode plan.Mode, reason string) error {
-	verb := [...]string{plan.Replace: "replace", plan.Append: "append to"}[mode]
-	return fault.Permanentf("output %s exists, and the job may not %s it: %s", path, verb, reason)
+	return manifest.MayNotChange(path, mode, reason)
 }
 
 // whyNotSwappable returns why a directory can't be exchanged for another one. It returns an empty string if it can.
@@ -94,7 +88,7 @@ func unexpectedEntry(path string, mode plan.Mode) (reason string, err error) {
 	if complete, err := localfs.IsTaken(filepath.Join(path, manifest.Name)); err != nil {
 		return "", err
 	} else if mode == plan.Replace && !complete {
-		return "it has no file " + manifest.Name + ", so it is not the output of a job: remove it or choose another output", nil
+		return manifest.NotAnOutput, nil
 	}
 	return unexpectedAmong(entries, path, mode)
 }
@@ -115,14 +109,10 @@ func unexpectedAmong(entries []fs.DirEntry, path string, mode plan.Mode) (reason
 			return "a job with sink.CommitByManifest has begun it meanwhile: run this job again when that one has " +
 				"ended, or give this one the option too", nil
 		case !e.Type().IsRegular(), mode == plan.Replace && !manifest.IsReplaceable(e.Name()):
-			return notOfOutput(inner), nil
+			return manifest.Foreign(inner), nil
 		}
 	}
 	return "", nil
-}
-
-func notOfOutput(path string) string {
-	return path + " is not part of an output: move it away or choose another output"
 }
 
 // identity distinguishes a directory from others that had its name before, or get it later. It is the same on all

@@ -45,7 +45,7 @@ func foreignStaged(dir string) (reason string, _ error) {
 	}
 	for _, e := range entries {
 		if e.IsDir() && !manifest.IsStagedName(e.Name()) { // the protocol refuses files, but can't see directories
-			return notOfOutput(filepath.Join(dir, manifest.StagingName, e.Name())), nil
+			return manifest.Foreign(filepath.Join(dir, manifest.StagingName, e.Name())), nil
 		}
 	}
 	return "", nil

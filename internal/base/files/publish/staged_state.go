@@ -29,8 +29,6 @@ type storedReservation struct {
 	Previous string `json:"previous"` // empty if there was no manifest when the job began
 }
 
-var errDamagedReservation = errors.New("is damaged")
-
 func (s StagedState) IsEmpty() bool { return s.Reservation == nil && len(s.hidden) == 0 }
 
 // ReadStaged reads the reservation before the tombstones, because a clean-up activates those before it removes that.
@@ -76,8 +74,7 @@ func readReservation(dir string) (r *storedReservation, _ error) {
 		return nil, err
 	}
 	if json.Unmarshal(text, &r) != nil || r == nil {
-		return nil, fault.Permanentf("the reservation %s %w: if no job is running, clear it with fletch runs abandon "+
-			"and the arguments of the job that writes there", path, errDamagedReservation)
+		return nil, fault.Permanentf("the reservation %s %w", path, manifest.ErrDamagedReservation)
 	}
 	return r, nil
 }

@@ -33,14 +33,14 @@ import (
 //  1. Each call assembles a directory of its own, of hard links, and exchanges it at most once, from a name that no other call uses for that.
 //     So a stale publisher can't bring the old directory back.
 //  2. A publisher has the turn at the old directory from its checks until the exchange. So what it replaces or extends is what it
-//     has checked: see output_lock.go.
+//     has checked: see lock.go.
 //  3. In its turn, an append first looks for its own parts in the manifest. So a repeated commit adds nothing.
 //  4. An append also locks the new directory before the exchange, and holds that lock until it has merged what other
 //     programs have changed in the old directory meanwhile.
 //
 // A crash before the exchange leaves the old output, and an unused directory in the staging directory. A crash after it leaves the new output,
 // and the old one in the staging directory. The next call or the clean-up recognises the old one by its inode, and
-// merges it: see output_late_files.go.
+// merges it: see late_files.go.
 const (
 	previousName = "previous"
 	swapName     = "swap-"

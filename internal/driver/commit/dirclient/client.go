@@ -25,6 +25,7 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/base/coord/backoff"
+	"fletch/internal/base/files/localfs"
 	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/files/object"
 	"fletch/internal/base/files/publish"
@@ -81,7 +82,7 @@ func persist(ctx context.Context, call func() error) error {
 	pauses := backoff.Backoff{First: time.Millisecond, Max: 300 * time.Millisecond}
 	for tries := 1; ; tries++ {
 		err := call()
-		again := (isGone(err) || errors.Is(err, errDisturbed)) && !errors.Is(err, errNoParent)
+		again := (localfs.IsGone(err) || errors.Is(err, errDisturbed)) && !errors.Is(err, errNoParent)
 		if !again || tries == maxTries {
 			return explain(err)
 		}
@@ -91,16 +92,8 @@ func persist(ctx context.Context, call func() error) error {
 	}
 }
 
-// isMissing reports whether a name does not exist.
-func isMissing(err error) bool {
-	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
-}
-
-// isGone reports whether something was removed. ESTALE says that of a file, but another one may have its name by now.
-func isGone(err error) bool { return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESTALE) }
-
 func ignoreGone(err error) error {
-	if isGone(err) {
+	if localfs.IsGone(err) {
 		return nil
 	}
 	return err
@@ -113,10 +106,8 @@ func explain(err error) error {
 		return err
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
 		return fault.OfMachine(fault.Permanentf("grant this user the permission, or choose another output: %w", err))
-	case isFull(err):
+	case localfs.IsFull(err):
 		return fault.WithClass(fault.Permanent, fmt.Errorf("the disk or quota is full: free some space: %w", err))
 	}
 	return err
 }
-
-func isFull(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"syscall"
 
+	"fletch/internal/base/files/localfs"
 	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/sys/durable"
 	"fletch/internal/base/sys/vfs"
@@ -27,7 +28,7 @@ func (c *Client) chain(dir string) []string {
 func (c *Client) refresh(dir string) error {
 	for _, dir := range c.chain(dir) {
 		opened, err := vfs.OpenDir(dir)
-		if isMissing(err) {
+		if localfs.IsMissing(err) {
 			return nil
 		} else if err != nil {
 			return err
@@ -58,7 +59,7 @@ func (c *Client) syncWith(dir string, syncRoot func(string) error) error {
 // syncDir accepts a directory that is gone, because the sync of its parent covers that, and a read-only mount.
 func syncDir(dir string, sync func(string) error) error {
 	err := sync(dir)
-	if isGone(err) || isMissing(err) || errors.Is(err, syscall.EROFS) {
+	if localfs.IsGone(err) || localfs.IsMissing(err) || errors.Is(err, syscall.EROFS) {
 		return nil
 	}
 	return err
@@ -70,9 +71,9 @@ func (c *Client) make(dir string) error {
 	switch {
 	case dir == c.root && err == nil:
 		return vfs.MkdirAll(filepath.Join(c.staging, manifest.MadeName), 0o777)
-	case dir == c.root && isMissing(err):
+	case dir == c.root && localfs.IsMissing(err):
 		return fmt.Errorf("%w: %w", errNoParent, err)
-	case isGone(err) && dir != c.root:
+	case localfs.IsGone(err) && dir != c.root:
 		if err = c.make(filepath.Dir(dir)); err == nil {
 			err = vfs.Mkdir(dir, 0o777)
 		}
@@ -117,7 +118,7 @@ func removeEmpty(dir string, entries []fs.DirEntry) bool {
 	for _, e := range slices.Backward(entries) { // MadeName sorts first, and must go last
 		below := filepath.Join(dir, e.Name())
 		entries, err := vfs.ReadDir(below)
-		if !isGone(err) && (err != nil || !removeEmpty(below, entries)) {
+		if !localfs.IsGone(err) && (err != nil || !removeEmpty(below, entries)) {
 			return false
 		}
 	}

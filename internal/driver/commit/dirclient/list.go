@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"fletch/internal/base/files/localfs"
 	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/files/object"
 	"fletch/internal/base/sys/durable"
@@ -40,7 +41,7 @@ func (c *Client) list(ctx context.Context, found []object.Object, key, start str
 		return nil, err
 	}
 	dir, err := vfs.OpenDir(c.path(key))
-	if isMissing(err) {
+	if localfs.IsMissing(err) {
 		return found, nil
 	} else if err != nil {
 		return nil, err
@@ -80,7 +81,7 @@ func (c *Client) appendFile(
 	default:
 		is.Size, _, err = dir.StatEntry(e.Name())
 	}
-	if isMissing(err) || errors.Is(err, object.ErrNotFound) {
+	if localfs.IsMissing(err) || errors.Is(err, object.ErrNotFound) {
 		return found, nil
 	}
 	return append(found, is), err
@@ -89,7 +90,7 @@ func (c *Client) appendFile(
 // Size implements object.FileClient.
 func (c *Client) Size(_ context.Context, key string) (int64, error) {
 	info, err := vfs.Lstat(c.path(key))
-	if isMissing(err) {
+	if localfs.IsMissing(err) {
 		return 0, object.ErrNotFound
 	} else if err != nil {
 		return 0, explain(err)
@@ -111,7 +112,7 @@ func (c *Client) Unfinished(ctx context.Context, prefix string) (found []object.
 
 func (c *Client) unfinished(key string) (found []object.Upload, _ error) {
 	entries, err := vfs.ReadDir(filepath.Join(c.uploads, key))
-	if err != nil && !isMissing(err) {
+	if err != nil && !localfs.IsMissing(err) {
 		return nil, err
 	}
 	for _, e := range entries {

@@ -11,6 +11,8 @@ import (
 	"syscall"
 
 	"fletch/fault"
+	"fletch/internal/base/files/localfs"
+	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/files/object"
 	"fletch/internal/base/sys/vfs"
 )
@@ -45,7 +47,7 @@ func describe(f vfs.File) (size int64, version string, _ error) {
 }
 
 func notRegular(path string) error {
-	return fault.Permanentf("%s is not part of an output: move it away or choose another output", path)
+	return fault.Permanentf("%s", manifest.Foreign(path))
 }
 
 // open opens the file that has a key now.
@@ -63,7 +65,7 @@ func (c *Client) open(key string) (vfs.File, object.Object, error) {
 func (c *Client) openCached(key string) (vfs.File, object.Object, error) {
 	path, is := c.path(key), object.Object{Key: key}
 	f, err := vfs.OpenFile(path, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
-	if isMissing(err) {
+	if localfs.IsMissing(err) {
 		return nil, is, object.ErrNotFound
 	} else if err != nil {
 		return nil, is, err

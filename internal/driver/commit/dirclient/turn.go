@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"fletch/internal/base/coord/backoff"
+	"fletch/internal/base/files/localfs"
 	"fletch/internal/base/sys/vfs"
 )
 
@@ -71,7 +72,7 @@ func (c *Client) inTurn(ctx context.Context, act func(turn string) error) error 
 // listTurns returns the IDs of all turns, and removes the files that endTurn has left beside them.
 func (c *Client) listTurns() (ids []string, _ error) {
 	entries, err := vfs.ReadDir(c.turns)
-	if err != nil && !isMissing(err) {
+	if err != nil && !localfs.IsMissing(err) {
 		return nil, err
 	}
 	for _, e := range entries {

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"fletch/fault"
+	"fletch/internal/base/files/localfs"
 	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/files/object"
 	"fletch/internal/base/sys/audience"
@@ -119,7 +120,7 @@ func (c *Client) Complete(ctx context.Context, key, id string, _ []string) error
 		err := c.install(ctx, path, key, object.Condition{})
 		if err == nil {
 			vfs.Remove(path) //nolint:errcheck // otherwise a clean-up abandons it
-		} else if isGone(err) {
+		} else if localfs.IsGone(err) {
 			return cmp.Or(c.findUpload(path), err)
 		}
 		return err
@@ -137,7 +138,7 @@ func (c *Client) findUpload(path string) error {
 	if err == nil {
 		_, err = vfs.Lstat(path)
 	}
-	if isMissing(err) {
+	if localfs.IsMissing(err) {
 		return object.ErrNotFound
 	}
 	return err

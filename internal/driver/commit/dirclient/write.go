@@ -9,6 +9,7 @@ import (
 	"slices"
 	"syscall"
 
+	"fletch/internal/base/files/localfs"
 	"fletch/internal/base/files/object"
 	"fletch/internal/base/files/object/retry"
 	"fletch/internal/base/sys/vfs"
@@ -118,13 +119,13 @@ func (c *Client) installFrom(turn, file, key string, when object.Condition) erro
 // linkFree links a file to a name that must be free, and makes the directory if that is missing.
 func (c *Client) linkFree(file, path string) error {
 	err := link(file, path)
-	if !isGone(err) {
+	if !localfs.IsGone(err) {
 		return inDoubt(err)
 	}
 	if err := c.make(filepath.Dir(path)); err != nil {
 		return err
 	}
-	if err = link(file, path); isGone(err) {
+	if err = link(file, path); localfs.IsGone(err) {
 		c.prune(filepath.Dir(path))
 		c.tidy()
 	}
@@ -142,8 +143,8 @@ func link(from, to string) error {
 // inDoubt marks the error of a link or a rename as transient, unless it is the file system's refusal. After a timeout,
 // the request may still reach the server.
 func inDoubt(err error) error {
-	refused := isGone(err) || isFull(err) || errors.Is(err, fs.ErrExist) || errors.Is(err, fs.ErrPermission) ||
-		errors.Is(err, syscall.EROFS) || errors.Is(err, errUnfit)
+	refused := localfs.IsGone(err) || localfs.IsFull(err) || errors.Is(err, fs.ErrExist) ||
+		errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) || errors.Is(err, errUnfit)
 	if err == nil || refused {
 		return err
 	}
@@ -211,7 +212,7 @@ func (c *Client) remove(dir string, paths ...string) error {
 		return err
 	}
 	for _, path := range paths {
-		if err := vfs.Remove(path); err != nil && !isMissing(err) {
+		if err := vfs.Remove(path); err != nil && !localfs.IsMissing(err) {
 			return err
 		}
 	}
