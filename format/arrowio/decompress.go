@@ -10,7 +10,7 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// decompressor decompresses buffers. It reuses its decoders and buffers.
+// decompressor decompresses buffers. It reuses its decoders, which have no goroutines and need no Close.
 type decompressor struct {
 	whole  *zstd.Decoder // for buffers with the usual ratio, which is faster
 	stream *zstd.Decoder
@@ -84,12 +84,4 @@ func (u *decompressor) reader(packed []byte, codec int) (_ io.Reader, err error)
 		}
 	}
 	return u.stream, u.stream.Reset(in)
-}
-
-func (u *decompressor) close() {
-	for _, d := range []*zstd.Decoder{u.whole, u.stream} {
-		if d != nil {
-			d.Close()
-		}
-	}
 }

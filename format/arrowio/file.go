@@ -274,7 +274,6 @@ func (f *file) explain(err error) error {
 // close releases everything that is open. It must not be called while next runs.
 func (f *file) close() error {
 	f.mem.hold.Release()
-	f.unpack.close()
 	if f.storedFile == nil {
 		return nil
 	}

@@ -154,8 +154,6 @@ func round(column arrow.Array, field arrow.DataType) {
 	}
 }
 
-func (p *protocol) Close() { p.unpack.close() }
-
 // forward is a stream as a file whose parts are read in their order.
 type forward struct {
 	*bufio.Reader

@@ -30,7 +30,6 @@ func answerStream(t testing.TB) (stream []byte, decode func([]byte) error) {
 	}
 	return stream, func(data []byte) error {
 		p := newProtocol(request, answer, bufio.NewReader(bytes.NewReader(data)), func([]byte) {})
-		defer p.Close()
 		rec, _, err := p.Decode(2)
 		if d := answer.Codec().NewDecoder(); err == nil && d.Reset(rec) == nil {
 			d.Read(answer.Make(2).First, 0, 2)

@@ -230,7 +230,6 @@ func (r *reader) Close() (err error) {
 	for len(r.scans) > 0 {
 		err = errors.Join(err, r.closeFile(r.scans[0]))
 	}
-	r.decompressor.Close()
 	r.memory.hold.Release()
 	return err
 }

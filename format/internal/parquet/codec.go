@@ -46,7 +46,7 @@ func (c Codec) Check() error {
 
 var errSize = errors.New("it does not have the size that its header says")
 
-// Decompressor decompresses pages. It reuses its decoders and buffers.
+// Decompressor decompresses pages. It reuses its decoders, which have no goroutines and need no Close.
 type Decompressor struct {
 	zstd *zstd.Decoder
 	gzip *gzip.Reader
@@ -156,11 +156,4 @@ func hadoop(dst, src []byte) error {
 		return errSize
 	}
 	return nil
-}
-
-// Close releases what Decompress kept.
-func (d *Decompressor) Close() {
-	if d.zstd != nil {
-		d.zstd.Close()
-	}
 }

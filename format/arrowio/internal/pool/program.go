@@ -212,5 +212,4 @@ func (p *program) close() {
 	p.log.Flush()
 	p.printed.Flush()
 	p.process.Close()
-	p.protocol.Close()
 }

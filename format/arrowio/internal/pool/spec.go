@@ -50,8 +50,6 @@ type Protocol interface {
 	Encode(request arrow.Record) ([]byte, error)
 	// Decode reads the answer to a request with so many rows. It returns io.EOF if the program has ended its stream.
 	Decode(rows int) (arrow.Record, []arrowconv.BadRow, error)
-	// Close releases the decoder.
-	Close()
 }
 
 // NewProtocol returns the protocol of a process with the given output. Log takes what the process prints there besides its answers.
