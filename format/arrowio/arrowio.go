@@ -60,13 +60,9 @@ func newSink(typ reflect.Type, dir string, options []sink.Option) form.Sink {
 	codec, err := form.Write(typ, &out, options)
 	var columns *writecheck.Output
 	if err == nil { // otherwise To says why T is not supported
-		columns, err = writecheck.NewOutput(writeOp, dir, codec.Schema(), options, writecheck.UTF8)
-		out.Err = err
+		columns, out.Err = writecheck.NewOutput(writeOp, dir, codec.Schema(), options, writecheck.UTF8)
 	}
 	out.Open = func(t *engine.Task, to io.Writer) (engine.Writer, error) {
-		if err != nil {
-			return nil, err
-		}
 		w, err := newWriter(columns.Schema, to)
 		w.check = func(rec arrow.Record) { columns.Check(rec, t.Warn) }
 		return w, err

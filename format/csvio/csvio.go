@@ -67,9 +67,6 @@ func newSink(typ reflect.Type, dir string, options []sink.Option) form.Sink {
 	out := form.Sink{Op: writeOp, Location: plan.Location{Path: dir, Suffix: ".csv"}}
 	codec, err := form.Write(typ, &out, options)
 	out.Open = func(_ *engine.Task, w io.Writer) (engine.Writer, error) {
-		if err != nil {
-			return nil, err
-		}
 		out, err := newWriter(sink.Columns(codec.Schema(), options...), w)
 		if err == nil && sink.Has(writeOp, inertFormulas, options...) {
 			out.escapeFormulas(w)

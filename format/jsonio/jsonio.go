@@ -77,9 +77,6 @@ func newSource(typ reflect.Type, patterns []string, set []Option) forms.Source {
 		Advice:  advice,
 		Err:     cmp.Or(forms.Mistake(typ, err), wrong),
 		Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
-			if err != nil {
-				return nil, err
-			}
 			columns := filename.Without(codec.Schema(), source.FileNameField(set...))
 			return newReader(split.Files, columns, codec.Scalar(), &settings{
 				ctx: t.Context(), maxLine: t.MaxLine(), sample: t.Sampled(), path: o.path, arrays: arrays, members: members, memory: t,
@@ -110,9 +107,6 @@ func newSink(typ reflect.Type, dir string, options []sink.Option) forms.Sink {
 		forms.SetMembers(&out, options)
 	}
 	out.Open = func(_ *engine.Task, w io.Writer) (engine.Writer, error) {
-		if err != nil {
-			return nil, err
-		}
 		schema := sink.Columns(codec.Schema(), options...)
 		return newWriter(schema, codec.Scalar() || schema.HasField(forms.Whole), w), nil
 	}

@@ -71,9 +71,6 @@ func newSink(typ reflect.Type, dir string, options []sink.Option) form.Sink {
 		out.Check = columns.Refuse
 	}
 	out.Open = func(t *engine.Task, to io.Writer) (engine.Writer, error) {
-		if err != nil {
-			return nil, err
-		}
 		w, err := newWriter(columns.Schema, unit, to)
 		if err != nil {
 			return nil, err
