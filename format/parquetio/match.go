@@ -266,7 +266,7 @@ func (t *table) listGroup(out *field) (*field, error) {
 
 // list matches the elements of a list. element is repeated itself or its only child.
 func (t *table) list(out *field, repeated, element *parquet.Node) (*field, error) {
-	inner, ok := elementOf(out.Type)
+	list, ok := out.Type.(arrow.ListLikeType)
 	if !ok {
 		return nil, mismatch(out)
 	}
@@ -277,7 +277,7 @@ func (t *table) list(out *field, repeated, element *parquet.Node) (*field, error
 		element = repeated.Once()
 	}
 	out.node = levelsFrom(out.node, repeated)
-	return out, t.within(out, element, inner, out.path+".[]")
+	return out, t.within(out, element, list.ElemField(), out.path+".[]")
 }
 
 // levelsFrom returns the node of a list with the levels that it has around its elements.
@@ -287,18 +287,10 @@ func levelsFrom(list, repeated *parquet.Node) *parquet.Node {
 	return &around
 }
 
-func elementOf(t arrow.DataType) (arrow.Field, bool) {
-	if list, ok := t.(arrow.ListLikeType); ok {
-		return list.ElemField(), true
-	}
-	return arrow.Field{}, false
-}
-
 // entries matches a map with a list of structs of two fields, whatever the two have as names.
 func (t *table) entries(out *field, repeated *parquet.Node) (*field, error) {
-	inner, ok := elementOf(out.Type)
-	pair, isStruct := inner.Type.(*arrow.StructType)
-	if !ok || !isStruct || pair.NumFields() != 2 || !repeated.IsGroup() || len(repeated.Children) > 2 {
+	pair, isStruct := out.Type.(arrow.ListLikeType).Elem().(*arrow.StructType)
+	if !isStruct || pair.NumFields() != 2 || !repeated.IsGroup() || len(repeated.Children) > 2 {
 		return nil, mismatch(out)
 	}
 	named := repeated.Once()

@@ -73,7 +73,7 @@ func (s *schemaWriter) child(group *parquet.Node, name string, r parquet.Repetit
 
 // list adds what is below a list. A list of keys with values is a map.
 func (s *schemaWriter) list(n *parquet.Node, t arrow.DataType) {
-	element, _ := elementOf(t)
+	element := t.(arrow.ListLikeType).ElemField()
 	n.Logical.Kind = parquet.List
 	repeated := s.child(n, "list", parquet.Repeated)
 	repeated.MaxDef++

@@ -153,7 +153,7 @@ func (s *shredder) list(n *parquet.Node, f arrow.Field, lists array.ListLike, e 
 	if e.n == 0 {
 		return nil
 	}
-	element, _ := elementOf(f.Type)
+	element := f.Type.(arrow.ListLikeType).ElemField()
 	repeated, inner := n.Children[0], n.Children[0] // the entries of a map
 	if n.Logical.Kind == parquet.List {
 		inner = inner.Children[0]
