@@ -179,7 +179,7 @@ func newLossy(t *testing.T, job *engine.Job, partitions int) *lossy {
 		t.Fatal(err)
 	}
 	l.attempts = &attempt.Job{
-		Program: job.Program(), Stages: o.Job.Executed(), Shuffle: store, Memory: memory.NewGoAllocator(), Outputs: map[int]publish.Output{},
+		Program: job.Program(), Graph: graph, Stages: o.Job.Executed(), Shuffle: store, Memory: memory.NewGoAllocator(), Outputs: map[int]publish.Output{},
 		TempDir: temp, MaxLineBytes: 1 << 20, MaxFailed: 5,
 	}
 	for _, n := range graph.Nodes {

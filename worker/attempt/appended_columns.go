@@ -32,7 +32,7 @@ func (r *run) checkAppendedColumns(sink int, writer exec.Writer) error {
 		writer = packed.Unwrap()
 	}
 	comparer, ok := writer.(columnComparer)
-	if !ok || r.job.Graph == nil || r.job.Graph.Nodes[sink].Sink.Mode != plan.Append {
+	if !ok || r.job.Graph.Nodes[sink].Sink.Mode != plan.Append {
 		return nil
 	}
 	checks := &r.job.columnChecks

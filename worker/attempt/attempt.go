@@ -23,7 +23,7 @@ import (
 // Job holds what all attempts of one job share. Its exported fields must not change while attempts run.
 type Job struct {
 	Program exec.Program           // reordered for the stages, as Graph is
-	Graph   *plan.Graph            // as it is listed; needed only for the orders of tasks
+	Graph   *plan.Graph            // as it is listed
 	Stages  []plan.Stage           // with their partitions
 	Outputs map[int]publish.Output // by sink of files
 	SinkID  func(sink int) string  // of a connector

@@ -29,7 +29,7 @@ func (j *Job) checks() *jobChecks {
 		}
 		c.Job = checks.New(g, j.Stages)
 		for _, s := range j.Stages {
-			if s.Seals && j.Graph != nil {
+			if s.Seals {
 				c.sealed = c.sealed.Or(plan.SealedChecksums(j.Graph, s.Root))
 			}
 		}

@@ -63,7 +63,7 @@ func (r *run) block(f func() error) error {
 // openQuarantine tells the task which records to skip, and where to put those that it rejects.
 func (r *run) openQuarantine() error {
 	t := r.task
-	t.CountsRecords = t.MaxFailed > plan.MaxInlineRecords || r.job.Graph != nil && r.job.Graph.HasCheckpoints() // a resumed job may have another limit
+	t.CountsRecords = t.MaxFailed > plan.MaxInlineRecords || r.job.Graph.HasCheckpoints() // a resumed job may have another limit
 	if t.Quarantined = &r.skip; t.Search == nil && !t.Sampled {
 		r.rejected.stored.dir, t.Rejected.Keep = r.job.TempDir, r.rejected.add
 	}
@@ -125,7 +125,7 @@ func (r *run) writeQuarantine(result *plan.Result) (err error) {
 		}
 		return e.line()
 	})
-	if g := r.job.Graph; q.Lost != (plan.Lost{}) && g != nil && g.Copy() != nil { // it may replace the only file that has this data
+	if q.Lost != (plan.Lost{}) && r.job.Graph.Copy() != nil { // it may replace the only file that has this data
 		return fault.WithClass(fault.Permanent, fmt.Errorf("a job with sink.CopyOf can't quarantine damaged files or long records, because the copy would lack them: "+
 			"repair the file, or raise --max-line\n%w", errors.Join(first...)))
 	}

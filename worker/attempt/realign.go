@@ -18,7 +18,7 @@ func (j *Job) realignBytes(source int, sliceBytes int64) int64 {
 	switch {
 	case j.feedsSort(source):
 		return 0
-	case j.Graph != nil && j.Graph.SplitBytes > 0:
+	case j.Graph.SplitBytes > 0:
 		return j.Graph.SplitBytes
 	case sliceBytes == 0:
 		return math.MaxInt64

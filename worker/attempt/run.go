@@ -62,7 +62,7 @@ func (a *attempt) newRun(search *exec.Failures) *run {
 	a.runs++
 	r := &run{attempt: a, stage: j.Stages[a.spec.Task.Stage].Without(j.Graph, orders.Omit), orders: orders}
 	r.storing, r.stopStoring = context.WithCancel(a.ctx)
-	r.notes.WantsUnread = j.Graph != nil && j.Graph.Copy() != nil
+	r.notes.WantsUnread = j.Graph.Copy() != nil
 	r.task = r.newTask(search)
 	r.task.Context = readnotes.WithNotes(r.task.Context, &r.notes)
 	return r
@@ -104,7 +104,7 @@ func (r *run) join() error {
 	share.Evictable = r.task.Search == nil // a search keeps what it finds, and might blame the input for an eviction
 	share.Waits = &r.spec.Progress.Waits
 	r.spill = spill.New(r.coroutine, share, filepath.Join(r.job.TempDir, spill.FileName(r.spec.Name)))
-	r.task.Share, r.task.Spill = share, spillFile{r.spill}
+	r.task.Share, r.task.Spill = share, r.spill
 	r.task.Memory = exec.Counted(r.job.Memory, share)
 	return nil
 }
@@ -312,7 +312,7 @@ func (r *run) runStage(partition int, open func() ([]exec.Source, error)) (err e
 			return err
 		}
 	}
-	mayWritePiece := r.job.Graph != nil && r.job.Graph.Checkpoints != nil // it would outlive a failed task
+	mayWritePiece := r.job.Graph.Checkpoints != nil // it would outlive a failed task
 	if r.last || mayWritePiece {
 		if err := r.job.Program.VerifySideInputs(r.task); err != nil {
 			return err

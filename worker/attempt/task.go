@@ -63,7 +63,7 @@ func (r *run) newTask(search *exec.Failures) *exec.Task {
 	if r.kept != nil {
 		t.Kept, t.Fetches = &r.kept.state, spec.fetches()
 	}
-	if j.Graph != nil && j.Graph.Run != nil && j.Graph.Run.Progress != nil {
+	if j.Graph.Run != nil && j.Graph.Run.Progress != nil {
 		t.Published = j.Graph.Run.Progress.Published
 	}
 	return t

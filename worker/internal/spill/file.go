@@ -12,6 +12,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/coro"
+	"fletch/engine/exec"
 	"fletch/internal/base/data/budget"
 	"fletch/internal/base/data/frame"
 	"fletch/internal/base/plan"
@@ -27,7 +28,7 @@ const (
 // errClosed means that the attempt has ended.
 var errClosed = errors.New("spill file is closed")
 
-// File holds the runs of one attempt. The first write creates it, and Close deletes it.
+// File is the exec.Spill of one attempt, and holds its runs. The first write creates it, and Close deletes it.
 type File struct {
 	c       *coro.Coroutine
 	share   *budget.Share
@@ -65,7 +66,7 @@ func createFile(path string) (file, error) {
 }
 
 // Create begins a run of batches of one schema.
-func (f *File) Create(schema *arrow.Schema) (*Writer, error) {
+func (f *File) Create(schema *arrow.Schema) (exec.SpillWriter, error) {
 	if f.closed {
 		return nil, errClosed
 	}

@@ -16,6 +16,7 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/engine/coro"
+	"fletch/engine/exec"
 	"fletch/internal/base/data/budget"
 )
 
@@ -107,7 +108,7 @@ func batches(run string, n, bytes int) (out [][]string) {
 	return out
 }
 
-func writeAll(w *Writer, batches [][]string) error {
+func writeAll(w exec.SpillWriter, batches [][]string) error {
 	for _, b := range batches {
 		rec := record(b...)
 		err := w.Write(rec)
@@ -128,11 +129,15 @@ func spill(f *File, batches [][]string) (*Run, error) {
 	if err := writeAll(w, batches); err != nil {
 		return nil, err
 	}
-	return w.Close()
+	r, err := w.Close()
+	if err != nil {
+		return nil, err
+	}
+	return r.(*Run), nil
 }
 
 // load reads a run.
-func load(r *Run) ([][]string, error) {
+func load(r exec.Run) ([][]string, error) {
 	reader, err := r.Open()
 	if err != nil {
 		return nil, err
@@ -141,7 +146,7 @@ func load(r *Run) ([][]string, error) {
 	return out, errors.Join(err, reader.Close())
 }
 
-func drain(reader *Reader) (out [][]string, err error) {
+func drain(reader exec.Source) (out [][]string, err error) {
 	for {
 		rec, err := reader.Next()
 		if err == io.EOF {

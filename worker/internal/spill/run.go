@@ -5,6 +5,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"fletch/engine/exec"
 	"fletch/internal/base/data/extent"
 )
 
@@ -46,7 +47,7 @@ func (r *Run) Bytes() int64 { return r.bytes }
 func (r *Run) ReadBytes() int64 { return r.readBytes }
 
 // Open reads the batches from the first one on. A run may be read several times, also concurrently.
-func (r *Run) Open() (*Reader, error) {
+func (r *Run) Open() (exec.Source, error) {
 	switch {
 	case r.file.closed:
 		return nil, errClosed

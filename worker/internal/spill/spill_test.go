@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine/coro"
+	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/base/data/frame"
 	_ "fletch/test/seed" // seeds rapid
@@ -23,11 +24,11 @@ func TestRunsComeBack(t *testing.T) {
 	b := newBench(t, coro.Config{Runners: 1})
 	rapid.Check(t, func(rt *rapid.T) {
 		type half struct {
-			w      *Writer
+			w      exec.SpillWriter
 			wanted [][]string
 		}
 		type whole struct {
-			r      *Run
+			r      exec.Run
 			wanted [][]string
 		}
 		var under []*half
@@ -197,7 +198,7 @@ func TestReadAtOnce(t *testing.T) {
 func TestMisuse(t *testing.T) {
 	b := newBench(t, coro.Config{Runners: 1})
 	var f *File
-	var run *Run
+	var run exec.Run
 	err := b.run(func(file *File) error {
 		f = file
 		w, err := f.Create(words)

@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/coro"
+	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/base/data/extent"
 	"fletch/internal/base/data/frame"
@@ -102,7 +103,7 @@ func (w *Writer) awaitWrite() error {
 }
 
 // Close ends the run. If Write or Close failed, the run can't be read.
-func (w *Writer) Close() (*Run, error) {
+func (w *Writer) Close() (exec.Run, error) {
 	if w.err != nil {
 		return nil, w.err
 	}
