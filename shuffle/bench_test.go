@@ -61,7 +61,7 @@ func BenchmarkPortWrite(b *testing.B) {
 					if _, err := w.Commit(); err != nil {
 						return err
 					}
-					if err := s.Remove("a"); err != nil {
+					if err := s.expire("a"); err != nil {
 						return err
 					}
 				}

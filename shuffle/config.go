@@ -2,7 +2,6 @@ package shuffle
 
 import (
 	"cmp"
-	"errors"
 	"os"
 	"time"
 
@@ -32,7 +31,7 @@ type Config struct {
 	// Find, if set, returns the file of an output on this machine that another Store has written. It returns nil if the file is in Dir or
 	// does not exist. It runs on the reading coroutine, and the Store owns the file.
 	Find func(c *coro.Coroutine, attempt string) (*os.File, error)
-	// Fetch reads outputs of other workers. Without it, reading them fails.
+	// Fetch reads outputs of other workers. It may be nil if no Producer has a Worker.
 	Fetch Fetcher
 	// AheadBytes limits what all Readers together fetch from other workers before they need it. Default: 64 MiB.
 	AheadBytes int64
@@ -61,20 +60,6 @@ func (c *Config) setDefaults() {
 	c.AheadBytes = cmp.Or(c.AheadBytes, defaultAheadBytes)
 	c.TryTimeout = cmp.Or(c.TryTimeout, defaultTryTimeout)
 	c.RetryTimeout = cmp.Or(c.RetryTimeout, defaultRetryTimeout)
-}
-
-func (c *Config) validate() error {
-	var errs []error
-	if c.Dir == "" {
-		errs = append(errs, errors.New("shuffle: Dir is missing"))
-	}
-	if c.MemoryBytes < 0 || c.BufferBytes < 0 || c.FrameBytes < 0 || c.AheadBytes < 0 || c.TryTimeout < 0 || c.RetryTimeout < 0 {
-		errs = append(errs, errors.New("shuffle: sizes and times must not be negative"))
-	}
-	if !c.Durable && (c.Place != nil || c.Find != nil) {
-		errs = append(errs, errors.New("shuffle: Place and Find are for Durable outputs"))
-	}
-	return errors.Join(errs...)
 }
 
 // bufferBytes returns the size of a Writer's buffers for that many partitions, if its share guarantees sureBytes.

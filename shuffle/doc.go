@@ -11,7 +11,7 @@
 //	   Durable   all frames go to a file, or to a memfd of the process that serves it
 //	Reader       frames -> records, each one verified              (small frames are merged)
 //	   remote    block headers and frames, a chunk at a time          (read ahead up to Config.AheadBytes)
-//	Remove       deletes the output
+//	Expire       deletes the output, unless it is Durable
 //
 // An attempt has at most one file, whatever its exchanges and partitions, and none if the memory sufficed. Each segment of the file is
 // ordered by partition, so a Reader finds what it needs of a segment in one contiguous range. The file has a temporary name until Commit renames it.
@@ -35,7 +35,7 @@
 //  1. All frames in memory, committed or not, have at most Config.MemoryBytes together. No writer waits for that budget: a refused writer
 //     spills its own frames. No reader waits for Config.AheadBytes: a refused reader fetches what it needs next.
 //  2. Bytes that a Reader has decoded are never changed or reused, because strings of user code point into them. So frames in
-//     memory are immutable, and Remove leaves them to the garbage collector.
+//     memory are immutable, and Expire leaves them to the garbage collector.
 //  3. While an I/O goroutine works for a Writer or a stream, its coroutine touches none of its memory, even when it is cancelled.
 //  4. A Reader returns what the Writers were given, in the same order, or it returns an error.
 //

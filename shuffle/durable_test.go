@@ -254,7 +254,7 @@ func TestFind(t *testing.T) {
 			t.Errorf("error is %v of class %v", err, fault.ClassOf(err))
 		}
 		for _, attempt := range []string{"placed", "file"} {
-			if err := second.Remove(attempt); err != nil {
+			if err := second.expire(attempt); err != nil {
 				t.Error(err)
 			}
 		}
@@ -263,8 +263,8 @@ func TestFind(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if info, err := a.placed["placed"].Stat(); err != nil || info.Size() != 0 || len(listing(second)) != 0 {
-		t.Errorf("what was removed has left %d bytes and files %v, error %v", info.Size(), listing(second), err)
+	if info, err := a.placed["placed"].Stat(); err != nil || info.Size() == 0 || len(listing(second)) != 1 {
+		t.Errorf("durable outputs must outlast Expire: there are %d bytes and files %v, error %v", info.Size(), listing(second), err)
 	}
 	if err := second.Close(); err != nil {
 		t.Error(err)

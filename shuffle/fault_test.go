@@ -242,7 +242,7 @@ func TestFailingWrites(t *testing.T) {
 	}
 	info, err := os.Stat(s.output("a").file.name)
 	if err == nil {
-		err = s.Remove("a")
+		err = s.expire("a")
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -232,3 +232,8 @@ func local(attempts ...string) []Producer {
 	}
 	return out
 }
+
+// expire makes the Store forget the output of one attempt.
+func (s *Store) expire(attempt string) error {
+	return s.Expire(func(other string) bool { return other == attempt })
+}

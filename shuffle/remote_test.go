@@ -447,10 +447,6 @@ func TestFinalAnswers(t *testing.T) {
 			t.Errorf("%v: %d queries, want one", test.err, len(f.fake.queries))
 		}
 	}
-	f.reader.config.Fetch = nil
-	if err := f.read(); !errors.Is(err, errNoFetcher) {
-		t.Errorf("error is %v, want %v", err, errNoFetcher)
-	}
 }
 
 // waits are the replies that make a reader wait.

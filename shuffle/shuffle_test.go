@@ -339,7 +339,7 @@ func TestConcurrency(t *testing.T) {
 				}
 			}
 			if i%2 == 0 {
-				return s.Remove(attempt)
+				return s.expire(attempt)
 			}
 			return nil
 		}))

@@ -1,7 +1,6 @@
 package shuffle
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -42,9 +41,6 @@ type Store struct {
 // NewStore returns an empty Store.
 func NewStore(config Config) (*Store, error) {
 	config.setDefaults()
-	if err := config.validate(); err != nil {
-		return nil, err
-	}
 	s := &Store{config: config, files: osFiles}
 	s.network.limit, s.disk.limit = networkEvidence, diskEvidence
 	s.SetMemory(config.MemoryBytes, config.AheadBytes)
@@ -126,9 +122,6 @@ func (s *Store) forget(w *Writer) {
 	delete(s.mu.writers, w.attempt)
 }
 
-// fetcher returns the Fetcher for other workers' outputs.
-func (s *Store) fetcher() Fetcher { return cmp.Or[Fetcher](s.config.Fetch, noFetcher{}) }
-
 // fileAt returns the output of an attempt at path, with the Store's way to open files.
 func (s *Store) fileAt(attempt, path string) *File {
 	return &File{attempt: attempt, name: path, files: &s.files}
@@ -176,20 +169,8 @@ func (s *Store) find(c *coro.Coroutine, attempt string) (*output, error) {
 	return s.mu.outputs[attempt], nil
 }
 
-// Remove deletes the committed output of an attempt. It is not an error if there is none. Readers of the output fail with a LostError, or
-// go on with what they already hold.
-func (s *Store) Remove(attempt string) error {
-	s.mu.Lock()
-	out := s.mu.outputs[attempt]
-	delete(s.mu.outputs, attempt)
-	s.mu.Unlock()
-	if out == nil {
-		return nil
-	}
-	return s.drop(out, (*File).Remove)
-}
-
-// Expire forgets the committed outputs of the chosen attempts, and deletes them unless they are Durable.
+// Expire forgets the committed outputs of the chosen attempts, and deletes them unless they are Durable. Their Readers
+// fail with a LostError, or go on with what they already hold.
 func (s *Store) Expire(chosen func(attempt string) bool) (err error) {
 	var outputs []*output
 	s.mu.Lock()
@@ -201,26 +182,22 @@ func (s *Store) Expire(chosen func(attempt string) bool) (err error) {
 	}
 	s.mu.Unlock()
 	for _, out := range outputs {
-		err = errors.Join(err, s.drop(out, s.end()))
+		err = errors.Join(err, s.drop(out))
 	}
 	return err
 }
 
-// end returns what the Store does with the file of an output that it does not need any more.
-func (s *Store) end() func(*File) error {
-	if s.config.Durable {
-		return (*File).release
-	}
-	return (*File).Remove
-}
-
-// drop returns the memory that out takes, and calls end for its file.
-func (s *Store) drop(out *output, end func(*File) error) error {
+// drop returns the memory that out takes, and deletes its file unless that is Durable.
+func (s *Store) drop(out *output) error {
 	s.budget.give(out.held)
 	if out.file == nil {
 		return nil
 	}
-	if err := end(out.file); err != nil {
+	end := out.file.Remove
+	if s.config.Durable {
+		end = out.file.release
+	}
+	if err := end(); err != nil {
 		return fmt.Errorf("remove shuffle output: %w", err)
 	}
 	return nil
@@ -240,7 +217,7 @@ func (s *Store) Close() error {
 		errs = append(errs, w.file.remove())
 	}
 	for _, out := range outputs {
-		errs = append(errs, s.drop(out, s.end()))
+		errs = append(errs, s.drop(out))
 	}
 	if s.madeDir && !s.config.Durable {
 		// The directory stays if there are other files in it.

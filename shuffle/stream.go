@@ -147,7 +147,7 @@ func (s *stream) receive(ctx context.Context, limit int64) error {
 	}
 	ctx, deadline := startDeadline(ctx, s.store.config.TryTimeout)
 	defer deadline.stop()
-	body, n, err := s.store.fetcher().Fetch(ctx, s.holder, q)
+	body, n, err := s.store.config.Fetch.Fetch(ctx, s.holder, q)
 	if err != nil {
 		return deadline.cause(err)
 	}
@@ -209,7 +209,7 @@ func (s *stream) fetchAgain(ctx context.Context, p portion, f extent.Frame) ([]b
 	defer deadline.stop()
 	q := p.from.query
 	q.Offset, q.Limit = f.Offset, int64(len(f.Bytes))
-	body, n, err := s.store.fetcher().Fetch(ctx, p.from.holder, q)
+	body, n, err := s.store.config.Fetch.Fetch(ctx, p.from.holder, q)
 	if err != nil {
 		return nil, deadline.cause(err)
 	}
@@ -232,7 +232,7 @@ func (s *stream) fetchAgain(ctx context.Context, p portion, f extent.Frame) ([]b
 func (s *stream) verify(ctx context.Context, worker, attempt string, partition int) error {
 	ctx, deadline := startDeadline(ctx, s.store.config.TryTimeout)
 	defer deadline.stop()
-	err := s.store.fetcher().Verify(ctx, worker, s.exchange, partition, attempt)
+	err := s.store.config.Fetch.Verify(ctx, worker, s.exchange, partition, attempt)
 	if final(err) {
 		return err
 	}

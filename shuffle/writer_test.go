@@ -19,10 +19,6 @@ import (
 )
 
 func TestConfig(t *testing.T) {
-	_, err := NewStore(Config{MemoryBytes: -1})
-	if err == nil || !strings.Contains(err.Error(), "Dir is missing") || !strings.Contains(err.Error(), "must not be negative") {
-		t.Errorf("error is %v, want one that names both problems", err)
-	}
 	var c Config
 	c.setDefaults()
 	for partitions, want := range map[int]int64{1: 1 << 20, 16: 1 << 20, 1024: 32 << 20} {
@@ -302,7 +298,7 @@ func TestShareOfTheMemory(t *testing.T) {
 			}
 			if err == nil && sure == 16<<20 {
 				_, err = w.Commit()
-				err = errors.Join(err, s.Remove("a"))
+				err = errors.Join(err, s.expire("a"))
 			} else {
 				err = w.Discard()
 			}
@@ -359,7 +355,7 @@ func TestBudgetIsGivenBack(t *testing.T) {
 			}
 		}
 		for range 2 {
-			if err := s.Remove("kept"); err != nil {
+			if err := s.expire("kept"); err != nil {
 				return err
 			}
 		}

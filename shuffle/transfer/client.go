@@ -157,7 +157,7 @@ func responseError(response *http.Response) error {
 	if err != nil {
 		return fmt.Errorf("it answers %s: %w", response.Status, err)
 	}
-	var said gone
+	var said refusal
 	if err := json.Unmarshal(body, &said); err != nil {
 		// The answer is not from a Handler: a proxy or another service has this address.
 		return fmt.Errorf("it answers %s: %.200q", response.Status, body)

@@ -71,7 +71,7 @@ func (h *Handler) verify(w http.ResponseWriter, r *http.Request) {
 	if blocks == nil {
 		return
 	}
-	lost := &gone{}
+	lost := &refusal{}
 	for i, b := range blocks {
 		switch err := b.Verify(r.Context()); {
 		case err == nil:
@@ -106,11 +106,6 @@ func (h *Handler) choose(w http.ResponseWriter, r *http.Request) (shuffle.Query,
 		answer(w, http.StatusNotFound, lost)
 	}
 	return q, blocks
-}
-
-// refusal is the body of a response without blocks.
-type refusal struct {
-	Reason string `json:"reason"`
 }
 
 // Refuse rejects a request so that a Client does not retry it.

@@ -149,7 +149,7 @@ func TestGone(t *testing.T) {
 		{"/v1/jobs/job/shuffle/1/0-1/verify?attempts=x", "attempt x has no output here", []string{"x"}},
 	} {
 		status, _, body := b.get(test.path)
-		var said gone
+		var said refusal
 		if err := json.Unmarshal(body, &said); err != nil {
 			t.Errorf("%s: body %q: %v", test.path, body, err)
 		}

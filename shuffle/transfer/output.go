@@ -20,7 +20,7 @@ func (h *Handler) output(w http.ResponseWriter, r *http.Request) {
 	f := h.registry.file(r.PathValue("job"), attempt)
 	size, err := sizeOf(f)
 	if err != nil {
-		answer(w, http.StatusNotFound, gone{Attempts: []string{attempt}, Reason: err.Error()})
+		answer(w, http.StatusNotFound, refusal{Attempts: []string{attempt}, Reason: err.Error()})
 		return
 	}
 	w.Header().Set("Content-Type", "application/octet-stream")

@@ -9,28 +9,28 @@ import (
 // selection is the stream of a query: its blocks, one after the other.
 type selection []*shuffle.Block
 
-// gone lists the outputs of a query that are missing or damaged.
-type gone struct {
-	Attempts []string `json:"lost"`
+// refusal is the body of a response without blocks. It lists the outputs that are missing or damaged, if any.
+type refusal struct {
+	Attempts []string `json:"lost,omitempty"`
 	Reason   string   `json:"reason"` // of the first
 }
 
-func (g *gone) add(attempt, reason string) {
-	if len(g.Attempts) == 0 {
-		g.Reason = reason
+func (r *refusal) add(attempt, reason string) {
+	if len(r.Attempts) == 0 {
+		r.Reason = reason
 	}
-	g.Attempts = append(g.Attempts, attempt)
+	r.Attempts = append(r.Attempts, attempt)
 }
 
 // choose looks up the blocks of a query, up to the partition in which the requested part ends. It returns the outputs that are missing, or an error of this process.
-func (r *Registry) choose(job string, q shuffle.Query) (selection, *gone, error) {
+func (r *Registry) choose(job string, q shuffle.Query) (selection, *refusal, error) {
 	files := make([]*shuffle.File, len(q.Attempts))
 	for i, a := range q.Attempts {
 		files[i] = r.file(job, a)
 	}
 	blocks := make(selection, 0, len(files))
 	for p, length := q.Lo, int64(0); p < q.Hi && length-q.Offset < q.Limit; p++ {
-		lost := &gone{}
+		lost := &refusal{}
 		for i, f := range files {
 			if f == nil {
 				lost.add(q.Attempts[i], fmt.Sprintf("attempt %s has no output here", q.Attempts[i]))

@@ -41,7 +41,7 @@ func TestWaitingAttemptKeepsTables(t *testing.T) {
 		for !first.progress.Waits.Load() && !second.progress.Waits.Load() {
 			runtime.Gosched()
 		}
-		if err := b.job.Shuffle.Remove("small"); err != nil {
+		if err := b.job.Shuffle.Expire(func(attempt string) bool { return attempt == "small" }); err != nil {
 			t.Error(err)
 		}
 		begun = func() {}
