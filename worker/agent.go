@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/fault"
+	"fletch/internal/base/coord/ratelimit"
 	"fletch/internal/base/diag/failpoint"
 	"fletch/internal/cluster/api"
 	"fletch/internal/cluster/plugins"
@@ -52,9 +53,9 @@ type agent struct {
 	recentCPU map[string]time.Duration // by user: see trackCPU
 	ticked    time.Time                // when tick was last called
 	leaving   leaving
-	copied    []*api.Copied // for the next heartbeat
-	probed    []*api.Probed // likewise
-	rates     rates
+	copied    []*api.Copied    // for the next heartbeat
+	probed    []*api.Probed    // likewise
+	pauses    ratelimit.Pauses // for executors that start later
 	disk      disk
 	unstarted error // why the latest job could not be started, or nil
 }

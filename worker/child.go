@@ -192,8 +192,8 @@ func (c *child) run(ctx context.Context, w *Worker, host executorHost) (x exit) 
 	if err := errors.Join(group.Wait(), socks.close()); err != nil {
 		w.config.Log.Warn("an executor's end was not clean", "error", err)
 	}
-	x.err, x.dump, x.last, x.beforeHello = reason, c.printed.dump(), c.printed.last(), !c.hasConnected()
-	x.noThread = c.printed.lackedThread()
+	x.err, x.beforeHello = reason, !c.hasConnected()
+	c.printed.explain(&x)
 	return x
 }
 

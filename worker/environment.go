@@ -17,7 +17,7 @@ import (
 )
 
 // jobEnvironment is what an executor gets from its job's submitter. The agent provides it when it starts the process, and masks what comes
-// back. So it works for programs of every version, and a spare executor never has any. It does not change.
+// back. So a spare executor never has any. It does not change.
 type jobEnvironment struct {
 	variables []string   // NAME=value, including the secrets
 	mask      *mask.Mask // nil if there are no secrets

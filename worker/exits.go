@@ -158,8 +158,8 @@ var runtimePackages = []string{"runtime.", "runtime/", "internal/", "panic(", "i
 // functions and, when its plugin is opened, its init functions.
 var (
 	ours = []string{
-		"fletch/engine.", "fletch/engine/", "fletch/format/", "fletch/shuffle", "fletch/storage", "fletch/worker/", "fletch/internal/cluster/plugins",
-		"fletch/local", "fletch/cmd/", "fletch/internal/", "fletch/internal/cluster/api", "fletch/fault", "fletch/report", "google.golang.org/", "github.com/apache/arrow/", "plugin.",
+		"fletch/engine.", "fletch/engine/", "fletch/format/", "fletch/shuffle", "fletch/storage", "fletch/worker/",
+		"fletch/local", "fletch/cmd/", "fletch/internal/", "fletch/fault", "fletch/report", "google.golang.org/", "github.com/apache/arrow/", "plugin.",
 	}
 	callers = []string{"fletch/engine.", "fletch/engine/", "plugin."}
 )

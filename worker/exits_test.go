@@ -100,7 +100,9 @@ func readDump(t testing.TB, name string) string {
 	}
 	var p printed
 	p.read(strings.NewReader("something else\n"+string(b)), "stderr")
-	return p.dump()
+	var x exit
+	p.explain(&x)
+	return x.dump
 }
 
 func FuzzParseDump(f *testing.F) {

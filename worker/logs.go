@@ -56,7 +56,7 @@ func openLogs(dir string) (*logs, error) {
 			continue
 		}
 		l.mu.next = max(l.mu.next, number+1)
-		l.mu.jobs[job] = newJobLog(filepath.Join(dir, e.Name()), number, true)
+		l.mu.jobs[job] = newJobLog(filepath.Join(dir, e.Name()), number)
 	}
 	return l, l.pruneLocked()
 }
@@ -76,7 +76,7 @@ func (l *logs) open(job string) (*jobLog, error) {
 	defer l.mu.Unlock()
 	j := l.mu.jobs[job]
 	if j == nil {
-		j = newJobLog(filepath.Join(l.dir, logName(l.mu.next, job)), l.mu.next, false)
+		j = newJobLog(filepath.Join(l.dir, logName(l.mu.next, job)), l.mu.next)
 		l.mu.next++
 		l.mu.jobs[job] = j
 	}
@@ -124,14 +124,12 @@ type jobLog struct {
 		file    *os.File // nil if the job has ended
 		size    int64
 		dropped int64
-		ended   bool
 		changed chan struct{} // closed at the next line and at the end
 	}
 }
 
-func newJobLog(path string, number int, ended bool) *jobLog {
+func newJobLog(path string, number int) *jobLog {
 	j := &jobLog{path: path, number: number}
-	j.mu.ended = ended
 	j.mu.changed = make(chan struct{})
 	return j
 }
@@ -150,14 +148,14 @@ func (j *jobLog) open() error {
 	if err != nil {
 		return errors.Join(err, f.Close())
 	}
-	j.mu.file, j.mu.size, j.mu.dropped, j.mu.ended = f, info.Size(), 0, false
+	j.mu.file, j.mu.size, j.mu.dropped = f, info.Size(), 0
 	return nil
 }
 
 func (j *jobLog) hasEnded() bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return j.mu.ended
+	return j.mu.file == nil
 }
 
 // add appends a record with the current time.
@@ -212,7 +210,7 @@ func (j *jobLog) end() error {
 		}
 	}
 	err := j.mu.file.Close()
-	j.mu.file, j.mu.ended = nil, true
+	j.mu.file = nil
 	close(j.mu.changed)
 	j.mu.changed = make(chan struct{})
 	return err
@@ -222,7 +220,7 @@ func (j *jobLog) end() error {
 func (j *jobLog) state() (size int64, ended bool, changed <-chan struct{}) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return j.mu.size, j.mu.ended, j.mu.changed
+	return j.mu.size, j.mu.file == nil, j.mu.changed
 }
 
 // copyTo writes the log to w. With follow it continues with new lines until the job or ctx ends. After each portion it

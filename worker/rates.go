@@ -7,13 +7,9 @@ import (
 	"fletch/internal/cluster/api"
 )
 
-// rates is what an agent knows about rate limits. It only relays their messages between executors and the leader: see
-// package ratelimit.
-type rates struct {
-	pauses ratelimit.Pauses // for executors that start later
-}
+// An agent only relays the messages about rate limits between executors and the leader: see package ratelimit.
 
-// childRates is the same for one executor.
+// childRates is the state of that relay for one executor.
 type childRates struct {
 	used    bool // it has sent RateRequests, so its job makes calls, and it needs RateGrants
 	queued  int  // entries of its messages since the link's queue was last seen empty
@@ -33,7 +29,7 @@ func (a *agent) requested(c *child, r ratelimit.Requests) {
 	}
 	if !c.rates.used {
 		c.rates.used = true
-		c.sendRates(api.RateGrantsOf("", ratelimit.Grants{Pauses: a.rates.pauses.List(time.Now())}))
+		c.sendRates(api.RateGrantsOf("", ratelimit.Grants{Pauses: a.pauses.List(time.Now())}))
 	}
 	if a.link.rates.Len() == 0 {
 		c.rates.queued = 0
@@ -52,7 +48,7 @@ func (a *agent) granted(m *api.RateGrants) {
 		}
 		return
 	}
-	a.rates.pauses.Add(time.Now(), m.Plain().Pauses...)
+	a.pauses.Add(time.Now(), m.Plain().Pauses...)
 	for c := range a.children {
 		c.sendRates(m)
 	}
@@ -84,7 +80,7 @@ func (a *agent) checkRates() {
 
 func (a *agent) askToResend(c *child) {
 	c.rates.dropped = false
-	c.sendRates(api.RateGrantsOf("", ratelimit.Grants{Resend: true, Pauses: a.rates.pauses.List(time.Now())}))
+	c.sendRates(api.RateGrantsOf("", ratelimit.Grants{Resend: true, Pauses: a.pauses.List(time.Now())}))
 }
 
 // withdrawRates withdraws all requests of an executor. The leader drops those of an ended job by itself.

@@ -113,27 +113,13 @@ func (p *printed) forget() {
 	p.mu.dump = nil
 }
 
-// dump returns what may be a dump of the Go runtime, starting with its first line.
-func (p *printed) dump() string {
+// explain adds what was printed to the description of an executor's end.
+func (p *printed) explain(x *exit) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return string(p.mu.dump)
-}
-
-// lackedThread reports whether the runtime has said that it can't start a thread.
-func (p *printed) lackedThread() bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.mu.noThread
-}
-
-// last returns the last lines that were printed.
-func (p *printed) last() string {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	text := string(p.mu.last)
-	if len(text) > lastBytes {
-		_, text, _ = strings.Cut(text[len(text)-lastBytes:], "\n")
+	last := string(p.mu.last)
+	if len(last) > lastBytes {
+		_, last, _ = strings.Cut(last[len(last)-lastBytes:], "\n")
 	}
-	return strings.TrimSpace(text)
+	x.dump, x.last, x.noThread = string(p.mu.dump), strings.TrimSpace(last), p.mu.noThread
 }
