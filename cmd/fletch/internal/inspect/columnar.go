@@ -9,6 +9,7 @@ import (
 
 	"fletch/format/arrowio"
 	"fletch/format/parquetio"
+	"fletch/internal/base/files/listing"
 	"fletch/internal/base/plan"
 	"fletch/internal/driver/probe"
 )
@@ -27,7 +28,7 @@ func (in *Input) describe(ctx context.Context) error {
 		files = spread(files, 4*sampleFiles)
 		in.note("The columns are those of %d of the %d files.", len(files), in.Files)
 	}
-	all, err := each(files, func(f plan.FileRange) (probe.Description, error) {
+	all, err := listing.Each(files, sampleFiles, func(f plan.FileRange) (probe.Description, error) {
 		return format.Describe(&probe.Request{Context: ctx, File: f}, max(batches/len(files), 4))
 	})
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 
 	"fletch/format/textio"
 	"fletch/internal/base/files/content"
+	"fletch/internal/base/files/listing"
 	"fletch/internal/base/files/provider"
 	"fletch/internal/base/plan"
 	"fletch/internal/driver/probe"
@@ -81,7 +82,7 @@ func (in *Input) detectFormat(ctx context.Context) (head, error) {
 		files = in.files
 	}
 	files = spread(files, sampleFiles)
-	formats, err := each(files, func(f plan.FileRange) (string, error) { return in.formatOf(ctx, f) })
+	formats, err := listing.Each(files, sampleFiles, func(f plan.FileRange) (string, error) { return in.formatOf(ctx, f) })
 	if err != nil {
 		return head{}, err
 	}

@@ -13,8 +13,6 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/sync/errgroup"
-
 	"fletch/format/source"
 	"fletch/format/textio"
 	"fletch/format/warcio"
@@ -211,21 +209,4 @@ func spread[E any](all []E, n int) []E {
 		some[i] = all[i*(len(all)-1)/(n-1)]
 	}
 	return some
-}
-
-// each calls f for all elements, in parallel to hide the latency of a store. It returns the results in order, or the first error.
-func each[E, R any](all []E, f func(E) (R, error)) ([]R, error) {
-	var g errgroup.Group
-	g.SetLimit(sampleFiles)
-	results, errs := make([]R, len(all)), make([]error, len(all))
-	for i := range all {
-		g.Go(func() error {
-			results[i], errs[i] = f(all[i])
-			return errs[i]
-		})
-	}
-	if g.Wait() != nil {
-		return nil, cmp.Or(errs...)
-	}
-	return results, nil
 }

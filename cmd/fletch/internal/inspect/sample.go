@@ -15,6 +15,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/format/textio"
 	"fletch/internal/base/files/content"
+	"fletch/internal/base/files/listing"
 	"fletch/internal/base/plan"
 	"fletch/internal/driver/probe"
 )
@@ -135,7 +136,7 @@ func (in *Input) readSample(ctx context.Context, headers int, asText textReader)
 		p.notUTF8 = !utf8.Valid(h.text[:bytes.LastIndexByte(h.text, '\n')+1])
 		return p, context.Cause(ctx)
 	}
-	parts, err := each(files, func(f plan.FileRange) (part, error) { return read(f, 1) })
+	parts, err := listing.Each(files, sampleFiles, func(f plan.FileRange) (part, error) { return read(f, 1) })
 	// Head reads the files in order, and must not meet a value or a column that the types were not made for.
 	for i := 0; i < len(in.files) && shown > 0 && err == nil; i++ {
 		f := in.files[i]
