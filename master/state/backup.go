@@ -28,7 +28,7 @@ func (s Snapshot) Backup(user string, at time.Time) Snapshot {
 			if j.Decided {
 				why.Message = decidedMessage
 			}
-			j = j.end(Failed, &why, at).compact()
+			j = j.end(Failed, &why, at).Compact()
 		}
 		kept := *j
 		kept.Leftovers, kept.Environment = false, Environment{}

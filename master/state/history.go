@@ -59,8 +59,8 @@ type Output struct {
 	Rows, Bytes int64
 }
 
-// compact returns an ended job without its tasks and without whatever else takes much memory.
-func (j *Job) compact() *Job {
+// Compact returns an ended job without its tasks and without whatever else takes much memory.
+func (j *Job) Compact() *Job {
 	after := *j
 	after.summary = &summary{}
 	if j.Status == Succeeded {

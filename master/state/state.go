@@ -113,7 +113,7 @@ func (m *Machine) replace(before, after *Job) *Job {
 	m.changed(before, after)
 	if after.Status.Ended() && !before.Status.Ended() {
 		m.active = slices.DeleteFunc(m.active, func(id string) bool { return id == after.ID })
-		after = after.compact()
+		after = after.Compact()
 		for _, j := range m.history.add(after) {
 			delete(m.jobs, j.ID)
 		}

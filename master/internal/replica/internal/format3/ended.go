@@ -20,9 +20,6 @@ const (
 	undecidedMessage = upgradedMessage + ". It has published nothing: rebuild the job, and submit it again"
 	decidedMessage   = upgradedMessage + ". Its commit was decided, so some or all of its outputs may be published: " +
 		"check them before you rebuild the job, and submit it again"
-
-	// maxKeptBytes limits the graph and the splits that are kept of an ended job, as in package state.
-	maxKeptBytes = 128 << 10
 )
 
 // Jobs returns the records of the jobs without a plan, each with a plan that serves only to show it. Those that are
@@ -55,7 +52,7 @@ func (r *Reader) Jobs(now time.Time) (records []*api.SnapshotRecord, err error) 
 func (r *Reader) Merge(s state.Snapshot, jobs []*state.Job, now time.Time) (state.Snapshot, error) {
 	var ended, active []*state.Job
 	var aborts []state.Abort
-	for _, j := range slices.Concat(jobs, s.Jobs) {
+	for _, j := range slices.Concat(api.Each(jobs, (*state.Job).Compact), s.Jobs) {
 		if j.Status.Ended() {
 			ended = append(ended, j)
 			continue
@@ -89,18 +86,15 @@ func (j *job) records() ([]*api.SnapshotRecord, error) {
 	if !known {
 		p.Notes = []string{unknownStagesNote}
 	}
-	if p.Loops, err = j.compactLoops(); err != nil {
+	if p.Loops, err = j.loopSpecs(); err != nil {
 		return nil, err
 	}
-	j.compactQuarantine()
 	restoreTallies(j.record)
 	j.record.Plan = api.JobPlanOf(p)
-	j.record.Graph = api.GraphOf(plan.Compact(j.graph, maxKeptBytes))
+	j.record.Graph = api.GraphOf(j.graph)
 	records := []*api.SnapshotRecord{{Record: &api.SnapshotRecord_Job_{Job: j.record}}}
-	if proto.Size(&api.Listing{Splits: j.splits}) <= maxKeptBytes {
-		for _, splits := range j.splits {
-			records = append(records, &api.SnapshotRecord{Record: &api.SnapshotRecord_Splits{Splits: splits}})
-		}
+	for _, splits := range j.splits {
+		records = append(records, &api.SnapshotRecord{Record: &api.SnapshotRecord_Splits{Splits: splits}})
 	}
 	for i := range stages {
 		s := newStage()
@@ -120,36 +114,17 @@ func (j *job) records() ([]*api.SnapshotRecord, error) {
 	return records, nil
 }
 
-// compactLoops keeps only how far the loops of a snapshot have come, and returns what the graph says about them.
-func (j *job) compactLoops() (specs []plan.LoopSpec, err error) {
-	for i, l := range j.record.GetLoops() {
+// loopSpecs returns what the graph says about the loops of a snapshot.
+func (j *job) loopSpecs() (specs []plan.LoopSpec, err error) {
+	for _, l := range j.record.GetLoops() {
 		head := int(l.GetHead())
 		if head < 0 || head >= len(j.graph.Nodes) || j.graph.Nodes[head].Loop == nil {
 			return nil, fmt.Errorf("operator %d is not the head of a loop", head)
 		}
 		n := &j.graph.Nodes[head]
 		specs = append(specs, plan.LoopSpec{Loop: *n.Loop, Head: head, Name: n.String()})
-		current := &api.SnapshotRecord_LoopState{Round: l.GetCurrent().GetRound()}
-		j.record.Loops[i] = &api.SnapshotRecord_Loop{Head: l.GetHead(), Current: current, Converged: l.GetConverged()}
 	}
 	return specs, nil
-}
-
-// compactQuarantine keeps only the number of records that each stage has quarantined, and the input that was lost.
-func (j *job) compactQuarantine() {
-	var counts []*api.SnapshotRecord_Quarantined
-	for _, q := range j.record.GetQuarantined() {
-		i := slices.IndexFunc(counts, func(c *api.SnapshotRecord_Quarantined) bool {
-			return c.GetStage() == q.GetStage()
-		})
-		if i < 0 {
-			i = len(counts)
-			count := &api.Quarantine{Part: &api.Part{}, Lost: q.GetQuarantine().GetLost()}
-			counts = append(counts, &api.SnapshotRecord_Quarantined{Stage: q.GetStage(), Quarantine: count})
-		}
-		counts[i].Quarantine.Part.Rows += q.GetQuarantine().GetPart().GetRows()
-	}
-	j.record.Quarantined = counts
 }
 
 // endedRecord returns the stage's record with as much of a specification as it takes to show the stage.

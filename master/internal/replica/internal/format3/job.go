@@ -156,8 +156,11 @@ func (j *job) commit(m *api.LogCommand_Commit, at int64) error {
 	if err := s.win(t, m.GetResult(), at); err != nil {
 		return err
 	}
-	for _, out := range m.GetResult().GetShuffles() {
-		j.written[out.GetExchange()] += plan.Sum(out.GetBytes())
+	if index := m.GetAttempt().GetTask(); !s.measured[index] { // a task that runs again counts once
+		s.measured[index] = true
+		for _, out := range m.GetResult().GetShuffles() {
+			j.written[out.GetExchange()] += plan.Sum(out.GetBytes())
+		}
 	}
 	q := m.GetResult().GetQuarantine()
 	if q == nil {

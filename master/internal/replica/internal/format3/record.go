@@ -55,25 +55,27 @@ func (r *Reader) job(m *api.SnapshotRecord, record *api.SnapshotRecord_Job) (_ *
 }
 
 // load adds a record that follows that of the job.
-func (j *job) load(m *api.SnapshotRecord) error {
+func (j *job) load(m *api.SnapshotRecord) (err error) {
 	switch c := m.GetRecord().(type) {
 	case *api.SnapshotRecord_Splits:
 		j.splits = append(j.splits, c.Splits)
 	case *api.SnapshotRecord_Exchange_:
 		j.written[c.Exchange.GetNode()] = plan.Sum(c.Exchange.GetBytes())
 	case *api.SnapshotRecord_Stage_:
-		metrics, err := c.Stage.GetMetrics().Plan()
-		j.stages = append(j.stages, &stage{record: c.Stage, metrics: metrics, tasks: map[int32]*task{}})
-		return err
+		s := newStage()
+		s.record = c.Stage
+		s.metrics, err = c.Stage.GetMetrics().Plan()
+		j.stages = append(j.stages, s)
 	case *api.SnapshotRecord_Tasks_:
 		if len(j.stages) == 0 {
 			return errors.New("tasks precede their stage")
 		}
+		s := j.stages[len(j.stages)-1]
 		for _, t := range c.Tasks.GetTasks() {
-			j.stages[len(j.stages)-1].tasks[t.GetTask().GetIndex()] = &task{
-				stageAttempt: t.GetStageAttempt(), result: t.GetResult(), failures: t.GetFailures(),
-			}
+			index := t.GetTask().GetIndex()
+			s.tasks[index] = &task{stageAttempt: t.GetStageAttempt(), result: t.GetResult(), failures: t.GetFailures()}
+			s.measured[index] = t.GetMeasured()
 		}
 	}
-	return nil
+	return err
 }

@@ -19,6 +19,7 @@ type stage struct {
 	record     *api.SnapshotRecord_Stage // its operators are missing unless a snapshot had it
 	metrics    plan.Metrics
 	tasks      map[int32]*task  // by index; only those of which something is known
+	measured   map[int32]bool   // the tasks that have had a winner, in any turn
 	turn       int64            // of the command that has planned it last
 	partitions int              // that its tasks read
 	outputs    []int            // that a winner has written
@@ -55,7 +56,14 @@ func (j *job) planned(m *api.LogCommand_Plan, at int64) error {
 		for int(id) >= len(j.stages) {
 			j.stages = append(j.stages, newStage())
 		}
-		j.stages[id].plan(tasks[id], m.GetTurn(), at)
+		s := j.stages[id]
+		if s.record.GetTasks() > 0 {
+			if m.GetTurn() <= s.turn {
+				continue // the command was sent again
+			}
+			j.endRound(s)
+		}
+		s.plan(tasks[id], m.GetTurn(), at)
 	}
 	if j.record.GetStatus() == uint32(state.Waiting) {
 		j.record.Status = uint32(state.Running)
@@ -64,17 +72,13 @@ func (j *job) planned(m *api.LogCommand_Plan, at int64) error {
 	return nil
 }
 
-func newStage() *stage { return &stage{record: &api.SnapshotRecord_Stage{}, tasks: map[int32]*task{}} }
+func newStage() *stage {
+	return &stage{record: &api.SnapshotRecord_Stage{}, tasks: map[int32]*task{}, measured: map[int32]bool{}}
+}
 
-// plan gives the stage its tasks, or skips it. A later turn is another round of a loop, or the job has started over.
+// plan gives the stage its tasks, or skips it.
 func (s *stage) plan(tasks []*plan.Task, turn, at int64) {
 	r := s.record
-	if r.GetTasks() > 0 {
-		if turn <= s.turn {
-			return // the command was sent again
-		}
-		s.endRound()
-	}
 	s.turn = turn
 	r.Tasks = int32(len(tasks))
 	r.Skipped = len(tasks) == 0
@@ -90,7 +94,8 @@ func (s *stage) plan(tasks []*plan.Task, turn, at int64) {
 	}
 }
 
-func (s *stage) endRound() {
+// endRound removes the tasks of a stage, because a loop has another round, or the job has started over.
+func (j *job) endRound(s *stage) {
 	r := s.record
 	r.EarlierTasks += int64(r.GetCommitted())
 	r.EarlierNanos += max(r.GetFinishedUnixNanos()-r.GetStartedUnixNanos(), 0)
@@ -100,7 +105,9 @@ func (s *stage) endRound() {
 	r.Committed = 0
 	r.StartedUnixNanos = 0
 	r.FinishedUnixNanos = 0
-	s.counters = s.addCounters(nil)
+	if slices.ContainsFunc(j.graph.Nodes, func(n plan.Node) bool { return n.Loop != nil }) {
+		s.counters = s.allCounters() // without a loop, the next tasks count everything again
+	}
 	s.tasks = map[int32]*task{}
 }
 
@@ -179,31 +186,32 @@ func (s *stage) blame(t *task, why *api.SnapshotRecord_Failure) (times int32) {
 	return times
 }
 
-// addCounters adds the counters of the winners of all rounds to sums, which may be nil.
-func (s *stage) addCounters(sums map[string]int64) map[string]int64 {
-	if sums == nil {
-		sums = map[string]int64{}
-	}
-	for name, n := range s.counters {
-		sums[name] += n
-	}
+// allCounters returns the sums over the winners of all rounds.
+func (s *stage) allCounters() map[string]int64 {
+	sums := map[string]int64{}
+	add(sums, s.counters)
 	for _, t := range s.tasks {
-		for name, n := range t.result.GetCounters() {
-			sums[name] += n
-		}
+		add(sums, t.result.GetCounters())
 	}
 	return sums
 }
 
 // counters returns those of a job that has succeeded.
-func (j *job) counters() (sums map[string]int64) {
+func (j *job) counters() map[string]int64 {
+	sums := map[string]int64{}
 	for _, s := range j.stages {
-		sums = s.addCounters(sums)
+		add(sums, s.allCounters())
 	}
 	for _, l := range j.record.GetLoops() { // the rounds before the snapshot
-		sums = (&stage{counters: l.GetCurrent().GetCounters()}).addCounters(sums)
+		add(sums, l.GetCurrent().GetCounters())
 	}
 	return sums
+}
+
+func add(sums, counters map[string]int64) {
+	for name, n := range counters {
+		sums[name] += n
+	}
 }
 
 // outputs returns what a job that has succeeded has published. A sink has at least one part, even without records.
