@@ -43,7 +43,7 @@ func newCluster(t *testing.T, n int, changes ...func(*Config)) *cluster {
 	c := &cluster{t: t}
 	var peers []replica.Server
 	for i := range n {
-		peers = append(peers, replica.Server{ID: fmt.Sprintf("m%d", i+1), Address: loopback.Address(), Voter: true})
+		peers = append(peers, replica.Server{ID: fmt.Sprintf("m%d", i+1), Address: loopback.Address()})
 	}
 	electionTimeout := 3 * time.Second // a leader that is stalled for so long steps down
 	if n == 1 {

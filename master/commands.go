@@ -9,6 +9,7 @@ import (
 
 	"fletch/internal/base/coord/backoff"
 	"fletch/internal/base/diag/failpoint"
+	"fletch/internal/cluster/api"
 	"fletch/master/internal/replica"
 	"fletch/master/lead"
 	"fletch/master/state"
@@ -81,7 +82,7 @@ func (l *leader) finishBatch(batch []proposal, outcomes []replica.Outcome) {
 // undecided reports whether the result of a command is unknown. Usually the term has ended, and the next leader finds
 // out.
 func undecided(err error) bool {
-	var notLeader *replica.NotLeaderError
+	var notLeader *api.NotLeader
 	return errors.As(err, &notLeader) || errors.Is(err, replica.ErrUnknown) || errors.Is(err, context.Canceled)
 }
 

@@ -35,16 +35,13 @@ func (m *Master) confirmedLeader(ctx context.Context) (*leader, error) {
 func (m *Master) confirm(ctx context.Context, term uint64) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	answers := make(chan bool) // one from each voter
-	voters := 0
-	for _, s := range m.replica.Servers() {
-		if s.Voter {
-			voters++
-			go func() { answers <- m.termOf(ctx, s) == term }()
-		}
+	members := m.replica.Servers()
+	answers := make(chan bool) // one from each member
+	for _, s := range members {
+		go func() { answers <- m.termOf(ctx, s) == term }()
 	}
-	confirmed, quorum := 0, voters/2+1
-	for left := voters; left > 0; left-- {
+	confirmed, quorum := 0, len(members)/2+1
+	for range members {
 		if <-answers {
 			confirmed++
 		}
@@ -52,7 +49,7 @@ func (m *Master) confirm(ctx context.Context, term uint64) bool {
 			cancel() // the other answers are not needed
 		}
 	}
-	return voters > 0 && confirmed >= quorum
+	return confirmed >= quorum
 }
 
 // termOf returns a master's current term, or zero.

@@ -22,7 +22,7 @@ func (s *clusterServer) AddMaster(ctx context.Context, r *api.AddMasterRequest) 
 		if err := s.checkJoin(ctx, r); err != nil {
 			return err
 		}
-		return s.replica.Add(ctx, replica.Server{ID: r.GetId(), Address: r.GetAddress(), Voter: true})
+		return s.replica.Add(ctx, replica.Server{ID: r.GetId(), Address: r.GetAddress()})
 	})
 }
 

@@ -54,7 +54,7 @@ func TestUndecidedCommandsAreProposedAgain(t *testing.T) {
 	}
 	release := holdCommands(t, l)
 	onLoop(t, l, func() {
-		l.finishBatch(batch, []replica.Outcome{{Err: replica.ErrUnknown}, {Err: &replica.NotLeaderError{}}})
+		l.finishBatch(batch, []replica.Outcome{{Err: replica.ErrUnknown}, {Err: &api.NotLeader{}}})
 	})
 	release()
 	for range batch {

@@ -97,7 +97,7 @@ func (s *masterSettings) run(c *cli.Context) (err error) {
 	s.Hide = append(s.Hide, secretPaths(s.secret)...)
 	if len(s.join) == 0 { // the configuration file may be a copy of another master's, with peers in it
 		for _, p := range s.peers {
-			s.Peers = append(s.Peers, master.Peer{ID: p.Name, Address: p.Address, Voter: true})
+			s.Peers = append(s.Peers, master.Peer{ID: p.Name, Address: p.Address})
 		}
 	}
 	if s.WorkerPods != "" {

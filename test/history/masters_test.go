@@ -62,7 +62,7 @@ func startMasters(t *testing.T, n int) (masters []*process) {
 	dir := t.TempDir()
 	var peers []master.Peer
 	for i := range n {
-		peers = append(peers, master.Peer{ID: fmt.Sprint("m", i+1), Address: loopback.Address(), Voter: true})
+		peers = append(peers, master.Peer{ID: fmt.Sprint("m", i+1), Address: loopback.Address()})
 	}
 	for _, p := range peers {
 		connection, err := grpc.NewClient("passthrough:///"+p.Address, api.DialOptions(nil)...)

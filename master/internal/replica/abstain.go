@@ -8,8 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"fletch/internal/base/coord/backoff"
 )
 
@@ -54,12 +52,7 @@ func (n *node) watchAbstention() {
 
 // mayVote asks the other masters how long their logs are, and tells whether this one may vote.
 func (n *node) mayVote() bool {
-	var voters []raft.Server
-	for _, s := range n.raft.GetConfiguration().Configuration().Servers {
-		if s.Suffrage == raft.Voter {
-			voters = append(voters, s)
-		}
-	}
+	voters := n.raft.GetConfiguration().Configuration().Servers
 	last := make([]int64, len(voters))
 	var requests sync.WaitGroup
 	for i, s := range voters {

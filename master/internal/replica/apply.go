@@ -10,7 +10,7 @@ import (
 )
 
 // Apply appends commands to the log. It returns the result of each one, once it is durable on a quorum and applied
-// here. Commands are applied in this order, but others may come between them. An Outcome.Err is a *NotLeaderError or
+// here. Commands are applied in this order, but others may come between them. An Outcome.Err is an *api.NotLeader or
 // ErrTooLarge if the command was not taken. It wraps ErrUnknown if nothing is known about the result. Otherwise it is
 // the state's own answer.
 func (r *Replica) Apply(ctx context.Context, commands ...state.Command) []Outcome {

@@ -16,6 +16,7 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/internal/base/plan"
+	"fletch/internal/cluster/api"
 	"fletch/internal/driver/control/planlog"
 	"fletch/master/state"
 	"fletch/test/loopback"
@@ -69,7 +70,7 @@ func (c *cluster) declare(n int) {
 	c.masters = make(map[string]*master)
 	dir := c.t.TempDir()
 	for i := range n {
-		s := Server{ID: fmt.Sprintf("m%d", i+1), Address: loopback.Address(), Voter: true}
+		s := Server{ID: fmt.Sprintf("m%d", i+1), Address: loopback.Address()}
 		c.servers = append(c.servers, s)
 		c.masters[s.ID] = &master{Server: s, dir: filepath.Join(dir, s.ID)}
 	}
@@ -261,7 +262,7 @@ func (c *cluster) apply(commands ...state.Command) []Outcome {
 		outcomes := c.leader().replica.Apply(c.context(), commands...)
 		again := false
 		for _, o := range outcomes {
-			var notLeader *NotLeaderError
+			var notLeader *api.NotLeader
 			again = again || errors.As(o.Err, &notLeader) || errors.Is(o.Err, ErrUnknown)
 		}
 		if !again {

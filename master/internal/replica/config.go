@@ -19,7 +19,7 @@ type Config struct {
 	// ID names the master within its cluster. A master that has lost its directory may keep its ID only with Bootstrap;
 	// see abstainsKey.
 	ID string
-	// Address is where the other masters reach this one. Raft, a NotLeaderError and clients use it.
+	// Address is where the other masters reach this one. Raft, an api.NotLeader and clients use it.
 	Address string
 	// Dir holds the log, the snapshots and the identity. It is created if it is missing.
 	Dir string
@@ -56,7 +56,6 @@ type Config struct {
 type Server struct {
 	ID      string
 	Address string
-	Voter   bool
 }
 
 const (

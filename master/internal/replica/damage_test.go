@@ -221,7 +221,7 @@ func TestNotAmongTheFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 1)
 		c.leader()
-		others := []Server{{ID: "m7", Address: "127.0.0.1:7", Voter: true}}
+		others := []Server{{ID: "m7", Address: "127.0.0.1:7"}}
 		c.stop("m1")
 		c.run("m1", Config{Bootstrap: others})
 		c.fill("job", 1)

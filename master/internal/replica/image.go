@@ -5,6 +5,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 
@@ -27,7 +28,7 @@ func (s *image) apply(e *entry) ([]Outcome, error) {
 	outcomes := make([]Outcome, len(e.commands))
 	for i, c := range e.commands {
 		if s.migration != nil { // the migrated state would undo the command
-			outcomes[i].Err = &NotLeaderError{}
+			outcomes[i].Err = &api.NotLeader{}
 			continue
 		}
 		outcomes[i].Outcome, outcomes[i].Err = s.Apply(c)

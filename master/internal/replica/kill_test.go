@@ -25,7 +25,7 @@ const (
 // alone runs the only master of a cluster, with its data in dir, and returns it.
 func alone(t *testing.T, dir, address string) *cluster {
 	t.Helper()
-	s := Server{ID: "m1", Address: address, Voter: true}
+	s := Server{ID: "m1", Address: address}
 	c := &cluster{t: t, servers: []Server{s}, masters: map[string]*master{"m1": {Server: s, dir: dir}}, limits: small, tcp: true}
 	c.run("m1", Config{Bootstrap: c.servers})
 	t.Cleanup(c.close)

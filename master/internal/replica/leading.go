@@ -113,7 +113,7 @@ func (r *Replica) Leader() (Server, bool) {
 		return Server{}, false
 	}
 	address, id := running.LeaderWithID()
-	return Server{ID: string(id), Address: string(address), Voter: true}, id != ""
+	return Server{ID: string(id), Address: string(address)}, id != ""
 }
 
 // Term returns the current term. It is zero before Run.
@@ -125,10 +125,10 @@ func (r *Replica) Term() uint64 {
 	return running.CurrentTerm()
 }
 
-// Transfer hands leadership to another voter that answers. If all answer, it chooses the one with the most complete
+// Transfer hands leadership to another master that answers. If all answer, it chooses the one with the most complete
 // log. While raft waits for a paused master, it takes no commands, so only masters that answer are considered.
 func (r *Replica) Transfer(ctx context.Context) error {
-	others := slices.DeleteFunc(r.Servers(), func(s Server) bool { return !s.Voter || s.ID == r.config.ID })
+	others := slices.DeleteFunc(r.Servers(), func(s Server) bool { return s.ID == r.config.ID })
 	short, cancel := context.WithTimeout(ctx, r.config.ElectionTimeout/2)
 	reachable := r.reachable(short, others, len(others))
 	cancel()

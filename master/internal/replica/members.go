@@ -28,7 +28,7 @@ func (r *Replica) Servers() []Server {
 	}
 	var servers []Server
 	for _, s := range running.GetConfiguration().Configuration().Servers {
-		servers = append(servers, Server{ID: string(s.ID), Address: string(s.Address), Voter: s.Suffrage == raft.Voter})
+		servers = append(servers, Server{ID: string(s.ID), Address: string(s.Address)})
 	}
 	return servers
 }
@@ -63,12 +63,8 @@ func (r *Replica) Add(ctx context.Context, s Server) error {
 	if err := r.checkQuorum(ctx, append(after, s)); err != nil {
 		return fault.WithClass(fault.Permanent, fmt.Errorf("add master %s: %w", s.ID, err))
 	}
-	add := (*raft.Raft).AddNonvoter
-	if s.Voter {
-		add = (*raft.Raft).AddVoter
-	}
 	return r.change(ctx, func(running *raft.Raft) raft.Future {
-		return add(running, raft.ServerID(s.ID), raft.ServerAddress(s.Address), 0, changeTimeout)
+		return running.AddVoter(raft.ServerID(s.ID), raft.ServerAddress(s.Address), 0, changeTimeout)
 	})
 }
 
@@ -133,10 +129,9 @@ func (r *Replica) checkReachable(ctx context.Context, s Server) error {
 
 // checkQuorum returns an error if too few of the members answer. A quorum of them has to agree to the change itself.
 func (r *Replica) checkQuorum(ctx context.Context, members []Server) error {
-	voters := slices.DeleteFunc(slices.Clone(members), func(s Server) bool { return !s.Voter })
-	need := len(voters)/2 + 1
-	if have := len(r.reachable(ctx, voters, need)); have < need {
-		return fmt.Errorf("the cluster could not continue: %d of its %d masters would answer, and %d are needed", have, len(voters), need)
+	need := len(members)/2 + 1
+	if have := len(r.reachable(ctx, members, need)); have < need {
+		return fmt.Errorf("the cluster could not continue: %d of its %d masters would answer, and %d are needed", have, len(members), need)
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"fletch/fault"
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 	"fletch/test/loopback"
 )
@@ -17,7 +18,7 @@ import (
 // join starts a master that waits to be added.
 func (c *cluster) join(id string) *master {
 	c.t.Helper()
-	m := &master{Server: Server{ID: id, Address: loopback.Address(), Voter: true}, dir: c.t.TempDir()}
+	m := &master{Server: Server{ID: id, Address: loopback.Address()}, dir: c.t.TempDir()}
 	c.masters[id] = m
 	c.servers = append(c.servers, m.Server)
 	c.run(id, Config{})
@@ -71,7 +72,7 @@ func TestMembersRefuse(t *testing.T) {
 		foreign := newCluster(t, 1)
 		add := func(address string) func(*master) error {
 			return func(leader *master) error {
-				return leader.replica.Add(c.context(), Server{ID: "m9", Address: address, Voter: true})
+				return leader.replica.Add(c.context(), Server{ID: "m9", Address: address})
 			}
 		}
 		refused("an unknown master", "no master m9", func(leader *master) error { return leader.replica.Remove(c.context(), "m9") })
@@ -102,7 +103,7 @@ func TestMembersRefuse(t *testing.T) {
 func (c *cluster) ask(question func(leader *master) error) error {
 	for {
 		err := question(c.leader())
-		if _, ok := errors.AsType[*NotLeaderError](err); !ok {
+		if _, ok := errors.AsType[*api.NotLeader](err); !ok {
 			return err
 		}
 	}
@@ -140,7 +141,7 @@ func TestAddSlowMaster(t *testing.T) {
 			t.Errorf("a master that answers after 5 s: %v", err)
 		}
 
-		silent := Server{ID: "m3", Address: loopback.Address(), Voter: true}
+		silent := Server{ID: "m3", Address: loopback.Address()}
 		listener := listenInMemory(silent.Address)
 		defer listener.Close()
 		go listener.Accept()

@@ -21,6 +21,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 
@@ -135,14 +136,14 @@ func (r *Replica) ask(ctx context.Context, question func(*raft.Raft) raft.Future
 	}
 }
 
-// translate turns an error from raft into an error of this package.
+// translate turns an error from raft into an api.NotLeader or an ErrUnknown.
 func (r *Replica) translate(err error) error {
 	switch {
 	case err == nil, errors.Is(err, ErrUnknown):
 		return err
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrLeadershipTransferInProgress):
 		leader, _ := r.Leader()
-		return &NotLeaderError{Leader: leader.Address}
+		return &api.NotLeader{Leader: leader.Address}
 	}
 	return fmt.Errorf("%w: %w", ErrUnknown, err)
 }

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"fletch/internal/cluster/api"
 	"fletch/master/state"
 )
 
@@ -88,10 +89,10 @@ func TestFollowersNameTheLeader(t *testing.T) {
 			for _, m := range c.followers() {
 				for what, err := range map[string]error{
 					"Apply":  m.replica.Apply(c.context(), submitOf("late", 1))[0].Err,
-					"Add":    m.replica.Add(c.context(), Server{ID: "m9", Address: "127.0.0.1:1", Voter: true}),
+					"Add":    m.replica.Add(c.context(), Server{ID: "m9", Address: "127.0.0.1:1"}),
 					"Remove": m.replica.Remove(c.context(), "m1"),
 				} {
-					var notLeader *NotLeaderError
+					var notLeader *api.NotLeader
 					if !errors.As(err, &notLeader) || notLeader.Leader != leader.Address {
 						wrong = append(wrong, fmt.Sprintf("%s: %v, want the leader's address %s", what, err, leader.Address))
 					}
@@ -167,9 +168,9 @@ func TestLeaderCutOff(t *testing.T) {
 		if !errors.Is(err, ErrUnknown) {
 			t.Errorf("a command of a leader that is cut off: %v, want ErrUnknown", err)
 		}
-		var notLeader *NotLeaderError
+		var notLeader *api.NotLeader
 		if err := old.replica.Apply(c.context(), submitOf("during", 1))[0].Err; !errors.As(err, &notLeader) {
-			t.Errorf("a second command of a leader that is cut off: %v, want a NotLeaderError", err)
+			t.Errorf("a second command of a leader that is cut off: %v, want an api.NotLeader", err)
 		}
 		c.must(submitOf("after", 1))
 		c.leader().replica.Read(func(m *state.Machine) {
@@ -217,7 +218,7 @@ func TestAfterTheEnd(t *testing.T) {
 		c := newCluster(t, 1)
 		r := c.leader().replica
 		c.stop("m1")
-		var notLeader *NotLeaderError
+		var notLeader *api.NotLeader
 		if err := r.Apply(c.context(), submitOf("a", 1))[0].Err; !errors.As(err, &notLeader) {
 			t.Errorf("Apply after the end: %v", err)
 		}
