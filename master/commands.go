@@ -34,7 +34,7 @@ func (l *leader) flush() {
 	}
 	batch := l.queue
 	l.queue, l.applying = nil, true
-	l.work.Go(func() error {
+	l.work.Go(func() {
 		commands := make([]state.Command, len(batch))
 		for i, p := range batch {
 			commands[i] = p.command
@@ -50,7 +50,6 @@ func (l *leader) flush() {
 			backoff.Sleep(l.ctx, undecidedPause) //nolint:errcheck // the batch is finished in either case
 		}
 		l.post(func() { l.finishBatch(batch, outcomes) })
-		return nil
 	})
 }
 

@@ -45,7 +45,7 @@ func (l *leader) keepLogs(worker string, then func()) {
 		w, _ = s.Worker(worker)
 		jobs = s.Jobs()
 	})
-	l.work.Go(func() error {
+	l.work.Go(func() {
 		ctx, cancel := context.WithTimeout(l.ctx, logTimeout)
 		defer cancel()
 		jobs = slices.DeleteFunc(jobs, func(j *state.Job) bool { return j.Status.Ended() && time.Since(j.Finished) > logStoredTime })
@@ -56,7 +56,6 @@ func (l *leader) keepLogs(worker string, then func()) {
 			l.kept.add(log)
 		}
 		l.post(then)
-		return nil
 	})
 }
 

@@ -28,11 +28,10 @@ func (l *leader) Propose(c state.Command, then lead.Then) {
 
 // Plan implements lead.Host.
 func (l *leader) Plan(work func(*planlog.Planner, time.Time) state.Command, then func(time.Time, state.Command)) {
-	l.work.Go(func() error {
+	l.work.Go(func() {
 		next := work(planlog.New(), time.Now())
 		failpoint.Pass(failpoint.MasterPlanning)
 		l.post(func() { then(time.Now(), next) })
-		return nil
 	})
 }
 
@@ -42,7 +41,7 @@ const probeTimeout = time.Second
 
 // Probe implements lead.Host.
 func (l *leader) Probe(address string, then func(now time.Time, refused bool)) {
-	l.work.Go(func() error {
+	l.work.Go(func() {
 		ctx, cancel := context.WithTimeout(l.ctx, probeTimeout)
 		defer cancel()
 		connection, err := new(net.Dialer).DialContext(ctx, "tcp", address)
@@ -50,6 +49,5 @@ func (l *leader) Probe(address string, then func(now time.Time, refused bool)) {
 			err = connection.Close()
 		}
 		l.post(func() { then(time.Now(), errors.Is(err, syscall.ECONNREFUSED)) })
-		return nil
 	})
 }

@@ -2,11 +2,8 @@ package master
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"fletch/master/lead"
 	"fletch/master/state"
@@ -18,7 +15,7 @@ type leader struct {
 	*Master
 	term uint64          // safe for concurrent use
 	ctx  context.Context // ends with the term; safe for concurrent use
-	work *errgroup.Group // the loop's background work
+	work sync.WaitGroup  // the loop's background work
 
 	kept     keptLogs      // safe for concurrent use
 	shared   sharedMessage // safe for concurrent use
@@ -42,10 +39,10 @@ type leader struct {
 const maxCalls = 4096
 
 // run runs the jobs until ctx ends with the term.
-func (m *Master) run(ctx context.Context, term uint64) error {
+func (m *Master) run(ctx context.Context, term uint64) {
 	l := &leader{Master: m, term: term, calls: make(chan func()), loopbackWorkers: loopbackWorkers{}, secrets: map[string][]byte{}, reencrypting: map[string]bool{}}
 	l.informed = make(chan struct{})
-	l.work, l.ctx = errgroup.WithContext(ctx)
+	l.ctx = ctx
 	m.config.Log.Info("leading", "term", term)
 	m.metrics.leads.Set(1)
 	m.metrics.term.Set(float64(term))
@@ -59,9 +56,9 @@ func (m *Master) run(ctx context.Context, term uint64) error {
 	l.openLedger()
 	m.leading.Store(l)
 	if m.config.Kubernetes != nil {
-		l.work.Go(func() error { l.annotatePods(); return nil })
+		l.work.Go(l.annotatePods)
 	}
-	err := l.loop()
+	l.loop()
 	m.leading.Store(nil)
 	m.metrics.leads.Set(0)
 	m.metrics.workers.Set(0)
@@ -69,18 +66,12 @@ func (m *Master) run(ctx context.Context, term uint64) error {
 	m.metrics.setJobs(0, 0)
 	m.metrics.setUsers(nil)
 	m.metrics.setDemand(lead.Demand{})
-	err = errors.Join(err, l.work.Wait())
+	l.work.Wait()
 	m.config.Log.Info("no longer leading", "term", term)
-	select {
-	case <-ctx.Done(): // the end of the term is not a failure of the master
-		return nil
-	default:
-		return err
-	}
 }
 
 // loop owns the leader.
-func (l *leader) loop() error {
+func (l *leader) loop() {
 	ticks := time.Tick(lead.TickInterval)
 	demand := time.Tick(time.Second) // less often, because it looks at every task
 	for {
@@ -102,7 +93,7 @@ func (l *leader) loop() error {
 				l.metrics.setDemand(l.lead.Demand())
 			}
 		case <-l.ctx.Done():
-			return context.Cause(l.ctx)
+			return
 		}
 	}
 }

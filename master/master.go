@@ -212,7 +212,7 @@ func (m *Master) Run(ctx context.Context) error {
 	g, inner := errgroup.WithContext(ctx)
 	g.Go(func() error { return m.mux.Run(inner) })
 	g.Go(func() error { return m.replica.Run(inner) })
-	g.Go(func() error { return m.replica.Leading(inner, m.run) })
+	g.Go(func() error { m.replica.Leading(inner, m.run); return nil })
 	g.Go(func() error { m.tendDisk(inner); return nil })
 	if m.tracer != nil {
 		g.Go(func() error { return m.tracer.Run(inner) })

@@ -62,9 +62,8 @@ func (p *platforms) forget(needed map[string]bool) {
 func (l *leader) platformOf(sha256 string) string {
 	platform, claimed := l.platforms.of(sha256)
 	if path, here := l.plugins.Path(sha256); !claimed && here {
-		l.work.Go(func() error {
+		l.work.Go(func() {
 			l.platforms.read(sha256, path)
-			return nil
 		})
 	}
 	return platform

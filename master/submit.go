@@ -162,13 +162,12 @@ func (l *leader) ensureOnQuorum(ctx context.Context, sha256 string) error {
 // were listed, so masters that are short of space may have removed theirs.
 func (l *leader) replenish(uploads []string) {
 	l.post(func() {
-		l.work.Go(func() error {
+		l.work.Go(func() {
 			for _, sum := range uploads {
 				if err := l.ensureOnQuorum(l.ctx, sum); err != nil && l.ctx.Err() == nil {
 					l.config.Log.Debug("an upload of a new job is not on a majority of the masters", "error", err)
 				}
 			}
-			return nil
 		})
 	})
 }

@@ -125,7 +125,8 @@ func TestTransferThatNeverEnds(t *testing.T) {
 		inProgress := reflect.ValueOf(r.running()).Elem().FieldByName("leaderState").FieldByName("leadershipTransferInProgress")
 		atomic.StoreInt32((*int32)(unsafe.Pointer(inProgress.UnsafeAddr())), 1) //nolint:gosec // nothing else brings raft into this state at will
 		leading := start(func(ctx context.Context) error {
-			return r.Leading(ctx, func(context.Context, uint64) error { return errors.New("it leads") })
+			r.Leading(ctx, func(context.Context, uint64) { t.Error("it leads") })
+			return nil
 		})
 		for r.running() != nil && r.running().State() != raft.Leader {
 			_ = c.leader().replica.Transfer(c.context())

@@ -16,27 +16,22 @@ import (
 const transferPause = 50 * time.Millisecond
 
 // Leading calls f in each term in which this master leads, once every entry of earlier terms is applied. f's context
-// ends with the term, and the next term waits until f has returned. Leading returns nil when ctx ends or the replica
-// stops. If f fails before its context ends, Leading returns that error.
-func (r *Replica) Leading(ctx context.Context, f func(ctx context.Context, term uint64) error) error {
+// ends with the term, and the next term waits until f has returned. Leading returns when ctx ends or the replica stops.
+func (r *Replica) Leading(ctx context.Context, f func(ctx context.Context, term uint64)) {
 	running := r.waitStarted(ctx)
 	if running == nil {
-		return nil
+		return
 	}
-	elections := running.LeaderCh()
-	for leads := false; ; {
-		var err error
+	for leads := false; ctx.Err() == nil && r.running() != nil; {
 		if leads {
-			leads, err = r.term(ctx, running, elections, f)
-		} else {
-			select {
-			case leads = <-elections:
-			case <-r.stopped:
-			case <-ctx.Done():
-			}
+			leads = r.term(ctx, running, f)
+			continue
 		}
-		if err != nil || ctx.Err() != nil || r.running() == nil {
-			return err
+		select {
+		case leads = <-running.LeaderCh():
+		case <-r.stopped:
+			return
+		case <-ctx.Done():
 		}
 	}
 }
@@ -52,32 +47,19 @@ func (r *Replica) waitStarted(ctx context.Context) *raft.Raft {
 }
 
 // term runs f until the term ends. It returns whether this master leads the next term as well.
-func (r *Replica) term(ctx context.Context, running *raft.Raft, elections <-chan bool, f func(ctx context.Context, term uint64) error) (leads bool, err error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	done := make(chan error, 1)
-	go func() { done <- r.lead(ctx, running, f) }()
+func (r *Replica) term(ctx context.Context, running *raft.Raft, f func(context.Context, uint64)) (leads bool) {
+	stop := backoff.Go(ctx, func(ctx context.Context) {
+		if term, ok := r.takeOver(ctx, running); ok {
+			f(ctx, term)
+		}
+	})
+	defer stop()
 	select {
-	case err := <-done:
-		return false, err
-	case leads = <-elections: // true means that leadership was lost and won again
+	case leads = <-running.LeaderCh(): // true means that leadership was lost and won again
 	case <-r.stopped:
 	case <-ctx.Done():
 	}
-	cancel()
-	return leads, <-done
-}
-
-// lead runs one term. It returns nil if leadership is lost, because Leading notices that itself.
-func (r *Replica) lead(ctx context.Context, running *raft.Raft, f func(ctx context.Context, term uint64) error) error {
-	term, ok := r.takeOver(ctx, running)
-	if !ok {
-		return nil
-	}
-	if err := f(ctx, term); ctx.Err() == nil {
-		return err
-	}
-	return nil
+	return leads
 }
 
 // takeOver waits until everything before this term is applied and has today's format, and returns the term.

@@ -2,7 +2,6 @@ package replica
 
 import (
 	"context"
-	"errors"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -25,7 +24,7 @@ func TestLeading(t *testing.T) {
 		lead := func(m *master) func() error {
 			return start(func(ctx context.Context) error {
 				var here atomic.Int64
-				return m.replica.Leading(ctx, func(ctx context.Context, term uint64) error {
+				m.replica.Leading(ctx, func(ctx context.Context, term uint64) {
 					if here.Add(1) != 1 {
 						t.Errorf("%s leads twice at once", m.ID)
 					}
@@ -40,8 +39,8 @@ func TestLeading(t *testing.T) {
 					})
 					turns <- turn{m.ID, term}
 					<-ctx.Done()
-					return nil
 				})
+				return nil
 			})
 		}
 		var stops []func() error
@@ -72,28 +71,17 @@ func TestLeading(t *testing.T) {
 	})
 }
 
-func TestLeadingEndsWithAnError(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCluster(t, 1)
-		broken := errors.New("the loop is broken")
-		err := c.masters["m1"].replica.Leading(c.context(), func(context.Context, uint64) error { return broken })
-		if !errors.Is(err, broken) {
-			t.Errorf("Leading: %v", err)
-		}
-	})
-}
-
 // When a replica stops, the function of Leading ends, and Leading returns.
 func TestLeadingEndsWithRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 1)
 		began := make(chan struct{})
 		stop := start(func(context.Context) error {
-			return c.masters["m1"].replica.Leading(context.Background(), func(ctx context.Context, _ uint64) error {
+			c.masters["m1"].replica.Leading(context.Background(), func(ctx context.Context, _ uint64) {
 				close(began)
 				<-ctx.Done()
-				return ctx.Err()
 			})
+			return nil
 		})
 		receive(t, began)
 		c.stop("m1")

@@ -63,13 +63,12 @@ func (c *cluster) takeOver(id string) (s state.Snapshot) {
 	r := c.masters[id].replica
 	ctx, cancel := context.WithCancel(c.context())
 	defer cancel()
-	err := r.Leading(ctx, func(context.Context, uint64) error {
+	r.Leading(ctx, func(context.Context, uint64) {
 		r.Read(func(m *state.Machine) { s = m.Snapshot() })
 		cancel()
-		return nil
 	})
 	if len(s.Jobs) == 0 {
-		c.t.Fatalf("%s has not led with any job: %v, %v", id, err, r.failure.cause())
+		c.t.Fatalf("%s has not led with any job: %v", id, r.failure.cause())
 	}
 	return s
 }

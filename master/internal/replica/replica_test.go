@@ -222,9 +222,7 @@ func TestAfterTheEnd(t *testing.T) {
 		if err := r.Apply(c.context(), submitOf("a", 1))[0].Err; !errors.As(err, &notLeader) {
 			t.Errorf("Apply after the end: %v", err)
 		}
-		if err := r.Leading(c.context(), nil); err != nil {
-			t.Errorf("Leading after the end: %v", err)
-		}
+		r.Leading(c.context(), nil) // returns without a call
 		if _, ok := r.Leader(); ok || r.Servers() != nil || r.Term() != 0 {
 			t.Error("a replica that has ended knows of a cluster")
 		}
