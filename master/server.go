@@ -226,10 +226,7 @@ func (m *Master) latest(ctx context.Context, limit int, active bool) (jobs, olde
 
 // CancelJob cancels a job.
 func (s *clusterServer) CancelJob(ctx context.Context, r *api.CancelJobRequest) (*api.Job, error) {
-	l, err := s.leader()
-	if err == nil {
-		err = s.visible(ctx, r.GetId())
-	}
+	l, err := s.leaderFor(ctx, r.GetId())
 	if err != nil {
 		return nil, err
 	}

@@ -24,10 +24,7 @@ const stackTimeout = 15 * time.Second
 // stack answers with the stack of a running attempt.
 func (s *web) stack(ctx context.Context, w http.ResponseWriter, r *http.Request) error {
 	job, attempt := r.PathValue("job"), r.FormValue("attempt")
-	l, err := s.leader()
-	if err == nil {
-		err = s.visible(ctx, job)
-	}
+	l, err := s.leaderFor(ctx, job)
 	if err != nil {
 		return err
 	}

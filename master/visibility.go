@@ -33,3 +33,12 @@ func (m *Master) visible(ctx context.Context, id string) error {
 	}
 	return &api.NotFound{What: "job " + id}
 }
+
+// leaderFor is like leader, for a request about a job that the caller must be allowed to see.
+func (m *Master) leaderFor(ctx context.Context, job string) (*leader, error) {
+	l, err := m.leader()
+	if err != nil {
+		return nil, err
+	}
+	return l, m.visible(ctx, job)
+}

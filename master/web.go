@@ -333,10 +333,7 @@ func (s *web) running(ctx context.Context, j *state.Job) []view.Attempt {
 
 // job answers with one job, and what runs of it now.
 func (s *web) job(ctx context.Context, r *http.Request) (any, error) {
-	l, err := s.leader()
-	if err == nil {
-		err = s.visible(ctx, r.PathValue("job"))
-	}
+	l, err := s.leaderFor(ctx, r.PathValue("job"))
 	if err != nil {
 		return nil, err
 	}
@@ -411,10 +408,7 @@ func (s *web) journal(ctx context.Context, w http.ResponseWriter, r *http.Reques
 
 // logs answers with what a job has logged, as it comes, until the job has ended.
 func (s *web) logs(ctx context.Context, w http.ResponseWriter, r *http.Request) error {
-	l, err := s.leader()
-	if err == nil {
-		err = s.visible(ctx, r.PathValue("job"))
-	}
+	l, err := s.leaderFor(ctx, r.PathValue("job"))
 	if err == nil {
 		err = http.NewResponseController(w).SetReadDeadline(time.Time{}) // the request may go on for long
 	}

@@ -6,17 +6,14 @@ import (
 )
 
 // Audit records a user's request. Submit and Cancel record themselves if they name a user.
-type Audit struct {
+type Audit AuditEntry
+
+// AuditEntry is one request that was granted.
+type AuditEntry struct {
 	User    string
 	Action  string // such as "add master"
 	Subject string
 	At      time.Time
-}
-
-// AuditEntry is one request that was granted.
-type AuditEntry struct {
-	User, Action, Subject string
-	At                    time.Time
 }
 
 // The audit log keeps the latest entries, and as much of each text as fits on a line.

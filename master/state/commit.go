@@ -124,7 +124,7 @@ func (j *Job) win(t *Task, c *Commit) *Job {
 		won.Folded = c.Result.Folded
 	}
 	won.Continues = stage.Loop != 0 && slices.ContainsFunc(c.Result.Shuffles, func(out plan.ShuffleOutput) bool {
-		return out.Exchange == j.loop(stage.Loop).Done && sum(out.Bytes) > 0
+		return out.Exchange == j.loop(stage.Loop).Done && plan.Sum(out.Bytes) > 0
 	})
 	stage.tasks = stage.tasks.set(t.Index, &won)
 	stage.Committed++

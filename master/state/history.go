@@ -86,7 +86,7 @@ func (j *Job) Compact() *Job {
 	after.exchanges = slices.Clone(j.exchanges)
 	for i := range after.exchanges {
 		if x := &after.exchanges[i]; len(x.bytes) > 0 {
-			x.bytes = []int64{sum(x.bytes)}
+			x.bytes = []int64{plan.Sum(x.bytes)}
 		}
 	}
 	return &after
@@ -145,13 +145,6 @@ func splitsBytes(splits map[int][]plan.Split) (n int64) {
 		}
 	}
 	return n
-}
-
-func sum(list []int64) (total int64) {
-	for _, n := range list {
-		total += n
-	}
-	return total
 }
 
 // Outputs returns what each sink publishes, by node. Before every task is committed, the numbers are incomplete.

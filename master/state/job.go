@@ -376,7 +376,7 @@ func (j *Job) TaskBytes(t *Task) int64 {
 	var n int64
 	for _, x := range j.Stages[t.Stage].Inputs {
 		if bytes := j.bytesOf(x); len(bytes) >= t.Hi {
-			n += sum(bytes[t.Lo:t.Hi])
+			n += plan.Sum(bytes[t.Lo:t.Hi])
 		}
 	}
 	return n / int64(max(plan.StripeOf(&t.Task).Of, 1))

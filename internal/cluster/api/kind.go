@@ -2,11 +2,11 @@ package api
 
 import "errors"
 
-// kind says which of the errors that callers distinguish an Error is. The numbers are part of the protocol.
+// kind says which of the errors that callers distinguish an Error is. It is zero for all others.
+// The numbers are part of the protocol.
 type kind uint32
 
 const (
-	kindOther      kind = 0
 	kindNotLeader  kind = 1
 	kindNotFound   kind = 2
 	kindNewMasters kind = 3

@@ -4,9 +4,7 @@
 package dashboard
 
 import (
-	"bytes"
 	"embed"
-	"fmt"
 	"html/template"
 	"regexp"
 	"strings"
@@ -53,10 +51,10 @@ var layout = sync.OnceValue(func() *template.Template { return template.Must(tem
 // parts are what differs between the page that a master serves and the one in a file.
 type parts struct{ Policy, Style, Navigation, Data, Script template.HTML }
 
-func render(p parts) ([]byte, error) {
-	var page bytes.Buffer
+func render(p parts) string {
+	var page strings.Builder
 	if err := layout().Execute(&page, p); err != nil {
-		return nil, fmt.Errorf("make the page: %w", err)
+		panic(err) // the layout is in the program, and the parts are texts
 	}
-	return page.Bytes(), nil
+	return page.String()
 }

@@ -2,7 +2,6 @@ package dashboard
 
 import (
 	"bufio"
-	"bytes"
 	"compress/gzip"
 	"crypto/sha256"
 	"encoding/base64"
@@ -11,6 +10,7 @@ import (
 	"fmt"
 	"html/template"
 	"io"
+	"strings"
 
 	"fletch/internal/driver/control/advice"
 )
@@ -28,18 +28,15 @@ func Report(w io.Writer, journal io.Reader) error {
 	style := asset("style.css")
 	policy := fmt.Sprintf("default-src 'none'; script-src '%s'; style-src '%s'; img-src data:", hash(script()), hash(style))
 	// All parts but the journal are embedded in this program, and the journal is base64.
-	page, err := render(parts{
+	page := render(parts{
 		Policy: template.HTML(`<meta http-equiv="Content-Security-Policy" content="` + policy + "\">\n"), //nolint:gosec // see above
 		Style:  template.HTML("<style>" + style + "</style>"),                                            //nolint:gosec // see above
 		Data:   `<script type="text/plain" id="journal">` + place + "</script>",
 		Script: template.HTML("<script>" + script() + "</script>"), //nolint:gosec // see above
 	})
-	if err != nil {
-		return err
-	}
-	before, after, _ := bytes.Cut(page, []byte(place))
+	before, after, _ := strings.Cut(page, place)
 	out := bufio.NewWriter(w)
-	if _, err := out.Write(before); err != nil {
+	if _, err := out.WriteString(before); err != nil {
 		return err
 	}
 	text := base64.NewEncoder(base64.StdEncoding, out)
@@ -55,7 +52,7 @@ func Report(w io.Writer, journal io.Reader) error {
 	if err := errors.Join(nextScript(out, "advice", list), nextScript(out, "wall-time", wallTime)); err != nil {
 		return err
 	}
-	if _, err := out.Write(after); err != nil {
+	if _, err := out.WriteString(after); err != nil {
 		return err
 	}
 	return out.Flush()

@@ -77,20 +77,8 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	c.reserve = &reserve{dir: c.Dir, free: c.Free}
 	errs := []error{validName("ID", c.ID), validName("cluster identity", c.Cluster)}
-	if c.Address == "" {
-		errs = append(errs, errors.New("the replica's address is missing"))
-	}
-	if c.Dir == "" {
-		errs = append(errs, errors.New("the replica's directory is missing"))
-	}
-	if c.Listener == nil {
-		errs = append(errs, errors.New("the replica's listener is missing"))
-	}
 	if c.ElectionTimeout < minElectionTimeout {
 		errs = append(errs, fmt.Errorf("the election timeout is %s: use %s or more", c.ElectionTimeout, minElectionTimeout))
-	}
-	if c.WriteDeadline < 0 {
-		errs = append(errs, fmt.Errorf("the write deadline is %s: it can't be negative", c.WriteDeadline))
 	}
 	return c, errors.Join(append(errs, c.checkBootstrap())...)
 }

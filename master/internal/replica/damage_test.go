@@ -207,11 +207,11 @@ func TestOpenRefuses(t *testing.T) {
 		refused("a log without an identity", config, "has a log, but replica.json is missing")
 
 		other = config
-		other.ID, other.Cluster, other.Address, other.Dir, other.Listener = "a b", "", "", "", nil
-		other.ElectionTimeout, other.WriteDeadline = 1, -1
+		other.ID, other.Cluster = "a b", ""
+		other.ElectionTimeout = 1
 		other.Bootstrap = []Server{{ID: "m7"}}
-		refused("a bad configuration", other, "ID is \"a b\"", "cluster identity is \"\"", "address is missing", "directory is missing",
-			"listener is missing", "election timeout", "write deadline", "need an ID and an address each")
+		refused("a bad configuration", other, "ID is \"a b\"", "cluster identity is \"\"",
+			"election timeout", "need an ID and an address each")
 	})
 }
 

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"bufio"
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -84,6 +85,7 @@ type frameReader struct {
 	sum     uint32
 	records uint64
 	bytes   int64
+	payload bytes.Buffer // of the latest record
 }
 
 func newFrameReader(from io.Reader) (*frameReader, error) {
@@ -113,10 +115,11 @@ func (r *frameReader) next() (*api.SnapshotRecord, error) {
 	if length > maxRecordBytes {
 		return nil, errDamaged
 	}
-	payload, err := readExactly(r.from, int(length))
-	if err != nil {
+	r.payload.Reset() // it grows as bytes arrive, so a damaged length costs no memory
+	if _, err := io.CopyN(&r.payload, r.from, int64(length)); err != nil {
 		return nil, truncated(err)
 	}
+	payload := r.payload.Bytes()
 	r.sum = crc32.Update(r.sum, castagnoli, header[:4])
 	r.sum = crc32.Update(r.sum, castagnoli, payload)
 	if r.sum != binary.LittleEndian.Uint32(header[4:]) {
@@ -142,21 +145,6 @@ func (r *frameReader) checkEnd(end *api.SnapshotRecord_End) error {
 		return errors.Join(fmt.Errorf("it has data after its end mark: %w", errDamaged), err)
 	}
 	return nil
-}
-
-// readExactly reads n bytes. It allocates memory as they arrive, so a damaged length costs no more memory than there
-// are bytes.
-func readExactly(from io.Reader, n int) ([]byte, error) {
-	const portionBytes = 1 << 20
-	var out []byte
-	for len(out) < n {
-		portion := make([]byte, min(portionBytes, n-len(out)))
-		if _, err := io.ReadFull(from, portion); err != nil {
-			return nil, err
-		}
-		out = append(out, portion...)
-	}
-	return out, nil
 }
 
 func truncated(err error) error {
