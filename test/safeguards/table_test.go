@@ -134,7 +134,7 @@ var table = []file{
 		{"another block than was asked for", `if «h.attempt != s.attempts[s.attempt] || h.exchange != s.query.Exchange || h.partition != s.partition» {`, "false", "TestForeignBlocks"},
 	}},
 	{"shuffle/stream.go", []safeguard{
-		{"the worker looks at its copy", `err := «s.store.fetcher().Verify(ctx, worker, s.exchange, partition, attempt)»`, "nil",
+		{"the worker looks at its copy", `err := «s.store.config.Fetch.Verify(ctx, worker, s.exchange, partition, attempt)»`, "nil",
 			"TestEveryByteFlippedOnDiskIsALoss shuffle/transfer.TestLostOnTheWorker/frame"},
 	}},
 	{"shuffle/transfer/output.go", []safeguard{
