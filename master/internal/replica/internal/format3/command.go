@@ -42,7 +42,13 @@ func (r *Reader) Command(m *api.LogCommand, machine *state.Machine) (*api.LogCom
 		submit.Args = maskArgs(submit.GetArgs())
 		m.Command = &api.LogCommand_Submit_{Submit: submit}
 	}
-	if len(oldField(m, commandReplan)) > 0 {
+	isReplan := len(oldField(m, commandReplan)) > 0
+	if isReplan || m.GetLose() != nil {
+		for _, j := range r.jobs {
+			j.mayHaveLostWork = true
+		}
+	}
+	if isReplan {
 		return nil, nil
 	}
 	if err := restoreFields(m); err != nil {

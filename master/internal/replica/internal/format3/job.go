@@ -3,6 +3,7 @@ package format3
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -33,6 +34,8 @@ type job struct {
 	written map[int32]int64 // bytes by exchange
 	// omitsEmpty says that its program has left empty parts out of its outputs.
 	omitsEmpty bool
+	// mayHaveLostWork says that a worker, an output or a connector's plan was lost after the job was submitted.
+	mayHaveLostWork bool
 	// lastFailure is that of the latest attempt that has failed, or nil.
 	lastFailure *api.SnapshotRecord_Failure
 }
@@ -166,7 +169,11 @@ func (j *job) commit(m *api.LogCommand_Commit, at int64) error {
 	if q == nil {
 		return nil
 	}
-	quarantined := &api.SnapshotRecord_Quarantined{Stage: m.GetAttempt().GetStage(), Quarantine: q}
+	// A task that runs again leaves its records out. So it reports some again only if its stage has started over.
+	quarantined := &api.SnapshotRecord_Quarantined{Stage: m.GetAttempt().GetStage(), Task: m.GetAttempt().GetTask(), Quarantine: q}
+	j.record.Quarantined = slices.DeleteFunc(j.record.GetQuarantined(), func(earlier *api.SnapshotRecord_Quarantined) bool {
+		return earlier.GetStage() == quarantined.GetStage() && earlier.GetTask() == quarantined.GetTask()
+	})
 	j.record.Quarantined = append(j.record.Quarantined, quarantined)
 	var records int64
 	for _, q := range j.record.GetQuarantined() {
@@ -190,6 +197,9 @@ func (j *job) fail(m *api.LogCommand_Fail, at int64) {
 	why.Attempt = id
 	why.Worker = m.GetWorker()
 	j.lastFailure = why
+	if class == fault.FetchFailed || m.GetDamaged() {
+		j.mayHaveLostWork = true
+	}
 	if class == fault.FetchFailed { // its task is not to blame
 		return
 	}
@@ -231,7 +241,11 @@ func (j *job) published(m *api.LogCommand_Published, at int64) {
 	j.record.Decided = true
 	j.record.CpuNanos = m.GetCpuNanos()
 	j.record.PeakBytes = m.GetPeakBytes()
-	j.record.Counters = j.counters()
+	if j.graph.HasLoops() && j.mayHaveLostWork { // the log does not tell a repeated round from a new one
+		j.note(at, "the counters of this job are unknown, because its loops may have repeated some rounds")
+	} else {
+		j.record.Counters = j.counters()
+	}
 	j.record.Outputs = j.outputs()
 	j.end(state.Succeeded, nil, at)
 }

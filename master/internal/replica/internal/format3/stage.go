@@ -105,7 +105,7 @@ func (j *job) endRound(s *stage) {
 	r.Committed = 0
 	r.StartedUnixNanos = 0
 	r.FinishedUnixNanos = 0
-	if slices.ContainsFunc(j.graph.Nodes, func(n plan.Node) bool { return n.Loop != nil }) {
+	if j.graph.HasLoops() {
 		s.counters = s.allCounters() // without a loop, the next tasks count everything again
 	}
 	s.tasks = map[int32]*task{}
