@@ -27,28 +27,29 @@ type listed struct {
 	From     string `json:"from,omitempty"`     // as in plan.Found
 	To       string `json:"to,omitempty"`
 	// Base identifies the positions against which new files were listed.
-	Base string `json:"base,omitempty"`
+	Base   string `json:"base,omitempty"`
+	Inputs []byte `json:"inputs,omitempty"` // only under inputsKey
 }
 
-// encodedFiles is the content of plan.Progress.Files.
-type encodedFiles struct {
-	Files  Files  `json:"files"`
-	Inputs []byte `json:"inputs,omitempty"`
-}
+// inputsKey has the inputs for the ledger among the files. Masters store the encoded form, so it must not change.
+const inputsKey = "inputs"
 
 // Encode returns plan.Progress.Files. inputs is plan.Location.Inputs.
 func (f Files) Encode(inputs []byte) (string, error) {
-	text, err := json.Marshal(encodedFiles{f, inputs})
+	all := Files{inputsKey: {Inputs: inputs}}
+	maps.Copy(all, f)
+	text, err := json.Marshal(all)
 	return string(text), err
 }
 
 // DecodeFiles is the opposite of Encode. The text may be empty.
-func DecodeFiles(text string) (_ Files, inputs []byte, _ error) {
-	var all encodedFiles
-	if err := json.Unmarshal([]byte(cmp.Or(text, "null")), &all); err != nil {
+func DecodeFiles(text string) (f Files, inputs []byte, _ error) {
+	if err := json.Unmarshal([]byte(cmp.Or(text, "null")), &f); err != nil {
 		return nil, nil, fault.Permanentf("the list of the run's files can't be read: %w", err)
 	}
-	return all.Files, all.Inputs, nil
+	inputs = f[inputsKey].Inputs
+	delete(f, inputsKey)
+	return f, inputs, nil
 }
 
 // nameBytes is the length of the hash of a name. If a file that arrives later has the hash of an original one, it is only read sooner.
