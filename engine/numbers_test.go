@@ -106,3 +106,48 @@ func TestSumTooLarge(t *testing.T) {
 		check("merged", err.Error(), "in partition")
 	}
 }
+
+// least is an aggregator whose Merge forgets that an accumulator may be empty.
+type least struct{}
+
+type leastSoFar struct{ Count, Value int64 }
+
+func (least) Add(acc *leastSoFar, v int64) {
+	if acc.Count == 0 || v < acc.Value {
+		acc.Value = v
+	}
+	acc.Count++
+}
+
+func (least) Merge(acc *leastSoFar, other leastSoFar) {
+	acc.Count += other.Count
+	acc.Value = min(acc.Value, other.Value)
+}
+
+func (least) Finish(acc leastSoFar) int64 { return acc.Value }
+
+func TestFoldMergesNoEmptyAccumulators(t *testing.T) {
+	column := func(into, of *int64) agg.Column { return agg.Fold(into, of, least{}) }
+	if have := folded(t, column, 7, 5, 9, 6); have != "5" {
+		t.Errorf("the least value is %s, want 5", have)
+	}
+}
+
+// A key without fields makes a grand total, or a cross join.
+func TestEmptyKey(t *testing.T) {
+	type record = engine.KV[struct{}, int64]
+	numbers := func(job *engine.Job) engine.Dataset[record] {
+		return engine.FromSlice(job, []record{{Value: 1}, {Value: 2}, {Value: 4}})
+	}
+	totals, err := local.Collect(t.Context(), byKey(numbers(engine.NewJob("total")), agg.Sum[int64]))
+	if err != nil || !slices.Equal(totals, []record{{Value: 7}}) {
+		t.Errorf("the totals are %v: %v", totals, err)
+	}
+	job := engine.NewJob("pairs")
+	pairs := engine.JoinOn(numbers(job), numbers(job), sameKey, func(a, b record) int64 { return 10*a.Value + b.Value })
+	have, err := local.Collect(t.Context(), pairs)
+	slices.Sort(have)
+	if want := []int64{11, 12, 14, 21, 22, 24, 41, 42, 44}; err != nil || !slices.Equal(have, want) {
+		t.Errorf("the pairs are %v, want %v: %v", have, want, err)
+	}
+}

@@ -54,7 +54,7 @@ func (r Record) Find(p Pointer) (Place, error) {
 	}
 	t, at := r.Type, uintptr(0)
 	for at != place.Offset || !reflect.PointerTo(t).ConvertibleTo(reflect.PointerTo(p.Type)) {
-		f, ok := containing(t, place.Offset-at)
+		f, ok := containing(t, place.Offset-at, p.Type)
 		if !ok {
 			return place, fmt.Errorf("type %v has no field of type %v at that address", r.Type, p.Type)
 		}
@@ -79,15 +79,16 @@ func hasColumn(f reflect.StructField) bool {
 	return !skipped
 }
 
-// containing returns the field or element of a type that contains the byte at an offset.
-func containing(t reflect.Type, offset uintptr) (reflect.StructField, bool) {
+// containing returns the field or element of a type that contains a value at an offset. The value's type tells a field
+// without bytes, such as a struct{}, from the next one.
+func containing(t reflect.Type, offset uintptr, value reflect.Type) (reflect.StructField, bool) {
 	switch t.Kind() {
 	case reflect.Array:
 		size := t.Elem().Size()
 		return reflect.StructField{Type: t.Elem(), Offset: offset / size * size}, true
 	case reflect.Struct:
 		for f := range t.Fields() {
-			if offset-f.Offset < f.Type.Size() {
+			if offset-f.Offset < f.Type.Size() || offset == f.Offset && f.Type == value {
 				return f, true
 			}
 		}

@@ -33,5 +33,5 @@ func (f KeyField) leaves(valid []uintptr, visit func(KeyField, []uintptr)) {
 
 // Overlaps reports whether two fields of a record have bytes in common.
 func (f KeyField) Overlaps(other KeyField) bool {
-	return f.Offset-other.Offset < other.Type.Size() || other.Offset-f.Offset < f.Type.Size()
+	return max(f.Offset, other.Offset) < min(f.Offset+f.Type.Size(), other.Offset+other.Type.Size())
 }
