@@ -2,6 +2,7 @@ package source_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -14,8 +15,8 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/plan"
 	"fletch/format/source"
-	"fletch/internal/base/files/provider"
 	"fletch/local"
+	"fletch/storage"
 )
 
 type settings struct{ width int }
@@ -61,13 +62,12 @@ func (r *reader) Next() (arrow.Record, error) {
 	r.files, r.path = r.files[1:], in.Path
 	content := make([]byte, in.Size)
 	err := r.task.Do(func() error {
-		file, err := provider.OpenRange(r.task.Context(), in)
+		file, err := storage.OpenRange(r.task.Context(), in)
 		if err != nil {
 			return err
 		}
-		defer file.Close()
 		_, err = io.ReadFull(io.NewSectionReader(file, 0, in.Size), content)
-		return err
+		return errors.Join(err, file.Close()) // Close reports a file that has changed meanwhile
 	})
 	if err != nil {
 		return nil, err
