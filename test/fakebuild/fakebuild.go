@@ -1,5 +1,5 @@
 // Package fakebuild has gRPC peers that pretend to be builds of other protocols. They check nothing themselves, so each
-// refusal that a test sees comes from the code under test.
+// refusal that a test sees comes from the code under test. This package is not an API.
 package fakebuild
 
 import (

@@ -67,14 +67,13 @@ func (g *growing) copyTo(t *testing.T, dir string, o Options, config local.Confi
 		}
 		return r
 	}), dir, sink.Append())
-	config.JSON = true // for the warnings of the listing
 	report, err := local.Run(t.Context(), job, config)
 	if fail {
 		faulttest.Want(t, err, fault.User, "on purpose")
 	} else if err != nil {
 		t.Fatal(err)
 	}
-	return strings.Join(report.Notes, "\n")
+	return strings.Join(report.Warnings, "\n")
 }
 
 func wantCopied(t *testing.T, dir string, versions ...int64) {

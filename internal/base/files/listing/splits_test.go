@@ -21,6 +21,7 @@ import (
 	"fletch/internal/base/files/content"
 	"fletch/internal/base/files/provider"
 	"fletch/internal/base/plan"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 // tree makes files (with their names as content), directories (names that end in /) and symbolic links (name ->
