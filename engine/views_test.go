@@ -68,8 +68,6 @@ func collectSome[T any](t *testing.T, in engine.Dataset[T], config local.Config)
 
 func same(s string) string { return s }
 
-func keys[V any](in engine.Dataset[engine.KV[string, V]]) textDataset { return engine.Keys(in) }
-
 func first[V any](key string, _ iter.Seq[V]) iter.Seq[string] { return slices.Values([]string{key}) }
 
 func TestOperatorsKeepNoBatchesOfRareRecords(t *testing.T) {

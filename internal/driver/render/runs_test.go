@@ -42,13 +42,13 @@ func TestRunsAreEscaped(t *testing.T) {
 		Job:     raw,
 		Notes:   texts,
 		Inputs:  []report.RunInput{{Name: raw, Version: raw, Use: raw, OtherNames: texts}},
-		Ranges:  []report.RunRange{{raw, raw, raw}},
+		Ranges:  []report.RunRange{{Source: raw, From: raw, To: raw}},
 		Outputs: []report.RunOutput{{Path: raw, State: report.OutputMissing, Files: []report.RunFile{{Name: raw}}}},
 	}}}
 	var text strings.Builder
 	RunTable(&text, all)
 	RunDetails(&text, all)
-	AbandonedSummary(&text, report.Abandoned{RunID: raw, Notes: texts, Outputs: []report.AbandonedOutput{{raw, raw, raw}}})
+	AbandonedSummary(&text, report.Abandoned{RunID: raw, Notes: texts, Outputs: []report.AbandonedOutput{{Path: raw, State: raw, Error: raw}}})
 	if strings.Contains(text.String(), "\x1b") {
 		t.Errorf("%q", &text)
 	}
@@ -56,7 +56,7 @@ func TestRunsAreEscaped(t *testing.T) {
 
 func TestAbandonedSummary(t *testing.T) {
 	var text strings.Builder
-	AbandonedSummary(&text, report.Abandoned{RunID: "mon", Outputs: []report.AbandonedOutput{{"db", "unknown", "dial:\n\trefused"}}})
+	AbandonedSummary(&text, report.Abandoned{RunID: "mon", Outputs: []report.AbandonedOutput{{Path: "db", State: "unknown", Error: "dial:\n\trefused"}}})
 	if text.String() != "run mon\n  db  unknown  dial: refused\n" {
 		t.Errorf("%q", &text)
 	}

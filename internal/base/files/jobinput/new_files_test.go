@@ -277,7 +277,7 @@ func init() { provider.Register("arriving", arriving) }
 
 func (a arrivals) List(context.Context, string) (files []provider.Info, _ error) {
 	for name := range strings.FieldsSeq((*a.listings)[0]) {
-		files = append(files, provider.Info{"arriving://in/" + strings.TrimRight(name, "+"), int64(len(name))})
+		files = append(files, provider.Info{Name: "arriving://in/" + strings.TrimRight(name, "+"), Size: int64(len(name))})
 	}
 	*a.listings = (*a.listings)[1:]
 	return files, nil

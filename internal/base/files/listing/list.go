@@ -49,7 +49,7 @@ func localFile(path string, info fs.FileInfo, target string, linked bool) File {
 	}
 	s := localfs.StampOf(info)
 	s.At = time.Now().Add(-20 * time.Millisecond).Unix() // the times of files lag by up to a tick of the kernel
-	return File{Info: provider.Info{path, info.Size()}, stamp: s, target: target, linked: linked}
+	return File{Info: provider.Info{Name: path, Size: info.Size()}, stamp: s, target: target, linked: linked}
 }
 
 // listing holds the files that a pattern names.

@@ -189,7 +189,7 @@ func TestSplitsCancelled(t *testing.T) {
 
 // plainFile is a file that was inspected, unless its name says that it is compressed.
 func plainFile(name string, size int64) File {
-	return File{Info: provider.Info{name, size}, plain: !content.NamedCompressed(name)}
+	return File{Info: provider.Info{Name: name, Size: size}, plain: !content.NamedCompressed(name)}
 }
 
 func cutTo(files []File, limit int) ([]plan.Split, error) {
@@ -353,7 +353,7 @@ func (bucketFile) Close() error  { return nil }
 func (b bucket) List(context.Context, string) ([]provider.Info, error) {
 	var files []provider.Info
 	for name, text := range b {
-		files = append(files, provider.Info{name, int64(len(text))})
+		files = append(files, provider.Info{Name: name, Size: int64(len(text))})
 	}
 	return files, nil
 }

@@ -20,6 +20,7 @@ var Packages = map[string]string{
 	"s3": "fletch/storage/s3", "gs": "fletch/storage/gs", "az": "fletch/storage/az", "https": "fletch/storage/https", "http": "fletch/storage/https",
 }
 
+// The forms of names in the stores, for messages.
 const (
 	s3Form    = "s3://bucket/dir"
 	gsForm    = "gs://bucket/dir"

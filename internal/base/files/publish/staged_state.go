@@ -29,6 +29,7 @@ type storedReservation struct {
 	Previous string `json:"previous"` // empty if there was no manifest when the job began
 }
 
+// IsEmpty reports whether the state describes nothing that is staged.
 func (s StagedState) IsEmpty() bool { return s.Reservation == nil && len(s.hidden) == 0 }
 
 // ReadStaged reads the reservation before the tombstones, because a clean-up activates those before it removes that.
