@@ -1,7 +1,7 @@
 // The store that tests of storage/gs talk to, pinned. A module of its own, so that its dependencies stay out of Fletch's and of the tools'.
 module fletch/tools/fake-gcs-server
 
-go 1.26.7
+go 1.27.0
 
 tool github.com/fsouza/fake-gcs-server
 

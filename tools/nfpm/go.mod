@@ -1,7 +1,7 @@
 // nfpm makes the packages of make dist. It has a module of its own, because it needs other versions of modules than the tools next to it.
 module fletch/tools/nfpm
 
-go 1.26.7
+go 1.27.0
 
 tool github.com/goreleaser/nfpm/v2/cmd/nfpm
 

@@ -47,7 +47,7 @@ func TestDockerfile(t *testing.T) {
 		}
 	}
 
-	const usual = "FROM golang:1.26\nWORKDIR /src\nCOPY go.mod go.sum ./\nRUN go mod download\n"
+	const usual = "FROM golang:1.27\nWORKDIR /src\nCOPY go.mod go.sum ./\nRUN go mod download\n"
 	err := newImageBuild(t, filepath.Join(r.home, "alone"), nil).follow(usual)
 	if err == nil || !strings.Contains(err.Error(), "third_party/fletch/go.mod") {
 		t.Errorf("the usual Dockerfile ends with %v, but the guide says that it fails", err)

@@ -58,7 +58,7 @@ func TestSourcesOfAJob(t *testing.T) {
 	if err := fletch.Unpack(engine); err != nil {
 		t.Fatal(err)
 	}
-	const module = "module example.com/job\n\ngo 1.26\n"
+	const module = "module example.com/job\n\ngo 1.27\n"
 	tests := []struct {
 		name  string
 		files map[string]string
@@ -70,22 +70,22 @@ func TestSourcesOfAJob(t *testing.T) {
 		{name: "replaced by nothing", files: map[string]string{"go.mod": module + "require fletch v1.2.3\nreplace fletch => /nowhere\n"}},
 		{name: "not required", files: map[string]string{"go.mod": module}},
 		{name: "an early release", files: map[string]string{"go.mod": module + "require fletch v0.0.0\nreplace fletch => ./early\n", "early/go.mod": "module fletch\n"}},
-		{name: "workspace", files: map[string]string{"go.mod": module, "go.work": "go 1.26.0\n\nuse (\n\t.\n\tENGINE\n)\n"}, want: engine},
-		{name: "workspace without it", files: map[string]string{"go.mod": module + "require fletch v0.0.0\n", "go.work": "go 1.26.0\n\nuse .\n"}},
+		{name: "workspace", files: map[string]string{"go.mod": module, "go.work": "go 1.27.0\n\nuse (\n\t.\n\tENGINE\n)\n"}, want: engine},
+		{name: "workspace without it", files: map[string]string{"go.mod": module + "require fletch v0.0.0\n", "go.work": "go 1.27.0\n\nuse .\n"}},
 		{name: "workspace with others", files: map[string]string{
 			"go.mod":     module + "require fletch v0.0.0\nreplace fletch => /nowhere\n",
-			"lib/go.mod": "module example.com/lib\n\ngo 1.26\n\nrequire fletch v0.0.1\nreplace fletch => /nowhere\n", "lib/lib.go": "package lib\n",
-			"go.work": "go 1.26.0\n\nuse (\n\t.\n\t./lib\n)\n", "more.go": "package main\n\nimport _ \"example.com/lib\"\n",
+			"lib/go.mod": "module example.com/lib\n\ngo 1.27\n\nrequire fletch v0.0.1\nreplace fletch => /nowhere\n", "lib/lib.go": "package lib\n",
+			"go.work": "go 1.27.0\n\nuse (\n\t.\n\t./lib\n)\n", "more.go": "package main\n\nimport _ \"example.com/lib\"\n",
 		}},
 		{name: "workspace with two places", files: map[string]string{
 			"go.mod":     module + "require fletch v0.0.0\nreplace fletch => /nowhere\n",
-			"lib/go.mod": "module example.com/lib\n\ngo 1.26\n\nrequire fletch v0.0.1\nreplace fletch => /elsewhere\n",
-			"go.work":    "go 1.26.0\n\nuse (\n\t.\n\t./lib\n)\n",
+			"lib/go.mod": "module example.com/lib\n\ngo 1.27\n\nrequire fletch v0.0.1\nreplace fletch => /elsewhere\n",
+			"go.work":    "go 1.27.0\n\nuse (\n\t.\n\t./lib\n)\n",
 		}, err: "DIR/go.mod names: go: conflicting replacements for fletch"},
 		{name: "workspace with a replacement", files: map[string]string{
 			"go.mod":     module + "require example.com/lib v0.0.0\n",
-			"lib/go.mod": "module example.com/lib\n\ngo 1.26\n", "lib/lib.go": "package lib\n",
-			"go.work": "go 1.26.0\n\nuse .\n\nreplace example.com/lib => ./lib\n", "more.go": "package main\n\nimport _ \"example.com/lib\"\n",
+			"lib/go.mod": "module example.com/lib\n\ngo 1.27\n", "lib/lib.go": "package lib\n",
+			"go.work": "go 1.27.0\n\nuse .\n\nreplace example.com/lib => ./lib\n", "more.go": "package main\n\nimport _ \"example.com/lib\"\n",
 		}},
 		{name: "vendor", files: map[string]string{"go.mod": module, "vendor/modules.txt": "# wrong\n"}},
 		{name: "named", files: map[string]string{"go.mod": module + "require fletch v0.0.0\nreplace fletch => /nowhere\n"}, sdk: engine, want: engine},

@@ -18,7 +18,7 @@ func TestOnlyCarriedPackagesAreShared(t *testing.T) {
 	}
 	t.Setenv("GOPROXY", "off")
 	b, err := prepared(t, files(t, map[string]string{
-		"go.mod":     "module fletch/jobs\n\ngo 1.26\n\nrequire fletch v0.0.0\nreplace fletch => " + root + "\n",
+		"go.mod":     "module fletch/jobs\n\ngo 1.27\n\nrequire fletch v0.0.0\nreplace fletch => " + root + "\n",
 		"main.go":    job,
 		"imports.go": "package main\n\nimport (\n\t_ \"fletch/fault\"\n\t_ \"fletch/jobs/lib\"\n\t_ \"fletch/test/mockapi\"\n)\n",
 		"lib/lib.go": "package lib\n",

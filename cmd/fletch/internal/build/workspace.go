@@ -88,7 +88,7 @@ func (w *workspace) write(dir string) (path string, err error) {
 		}
 	}
 	// The workspace may not be older than its modules.
-	language := "1.26"
+	language := "1.27"
 	if m := release.FindStringSubmatch(w.user.env["GOVERSION"]); m != nil {
 		language = m[1]
 	}

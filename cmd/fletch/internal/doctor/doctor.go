@@ -63,7 +63,7 @@ func Run(ctx context.Context, sandbox func() (landlock string, err error), group
 }
 
 // needsGo is the version that Fletch's go.mod names.
-const needsGo = "go1.26"
+const needsGo = "go1.27"
 
 // onlyForBuilds is appended to findings about tools that only builds need.
 const onlyForBuilds = "; a machine that only runs masters or workers does not need it"

@@ -16,10 +16,10 @@ func TestGo(t *testing.T) {
 		level  Level
 		text   string
 	}{
-		"good":               {"go1.26.8\nauto\n" + modules, OK, "go1.26.8 at "},
-		"old":                {"go1.25.1\nlocal\n" + modules, Fail, "is go1.25.1, but jobs need go1.26: install it, or set GOTOOLCHAIN=auto"},
-		"old, but can fetch": {"go1.25.1\nauto\n" + modules, OK, "go1.25.1 at "},
-		"no modules":         {"go1.26.8\nauto\n/proc/modules/none", Warn, "can't store more modules in /proc/modules/none"},
+		"good":               {"go1.27.8\nauto\n" + modules, OK, "go1.27.8 at "},
+		"old":                {"go1.26.1\nlocal\n" + modules, Fail, "is go1.26.1, but jobs need go1.27: install it, or set GOTOOLCHAIN=auto"},
+		"old, but can fetch": {"go1.26.1\nauto\n" + modules, OK, "go1.26.1 at "},
+		"no modules":         {"go1.27.8\nauto\n/proc/modules/none", Warn, "can't store more modules in /proc/modules/none"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()

@@ -37,10 +37,10 @@ func TextOf(t reflect.Type) Encoding {
 	return e
 }
 
-// The interfaces of the streaming methods. They are nil unless encoding/json calls them, as it does since Go 1.27.
+// The interfaces of the streaming methods. They are nil with GOEXPERIMENT=nojsonv2, where encoding/json ignores them.
 var marshalerTo, unmarshalerFrom reflect.Type
 
-// HasJSONv2 reports whether encoding/json has the methods and tag options of Go 1.27.
+// HasJSONv2 reports whether encoding/json has the methods and tag options of encoding/json/v2.
 func HasJSONv2() bool { return marshalerTo != nil }
 
 // JSONOf returns the JSON methods of a type. The JSON is validated and compacted, so it fits on one line.

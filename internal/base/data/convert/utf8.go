@@ -12,7 +12,7 @@ var ErrNotUTF8 = errors.New(`the text is not valid UTF-8, which JSON requires: `
 	`name the encoding of the input with an option such as source.Encoding("windows-1252")`)
 
 // CheckReplaced returns ErrNotUTF8 if the JSON of a value has U+FFFD in place of bytes of the value. Package json
-// does not report that, and methods often call it. It escapes the character only before Go 1.27.
+// does not report that, and methods often call it. It escapes the character only with GOEXPERIMENT=nojsonv2.
 func CheckReplaced(text []byte, value any) error {
 	suspect := bytes.Contains(text, []byte(`\ufffd`)) || bytes.Contains(text, []byte("\ufffd"))
 	if suspect && hasInvalidString(reflect.ValueOf(value), map[reflect.Value]bool{}) {
