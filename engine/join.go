@@ -88,7 +88,7 @@ func (in dataset) fromSource() bool {
 
 // addJoin adds the two exchanges that bring the records of a key together, and the node that reads both. A side is nil if it has a mistake.
 func (in inputs) addJoin(name string, typ reflect.Type, order plan.Order, opts []Option) (out dataset, sides [2]*keyed.Side) {
-	op := &exec.Operator{Node: plan.Node{Kind: plan.Join, Op: name, Order: order}}
+	op := &exec.Operator{Kind: plan.Join, Op: name, Order: order}
 	for i, s := range in.sides {
 		var err error
 		if in.wrong == nil {

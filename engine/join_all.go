@@ -82,7 +82,7 @@ func joinAll(placeholder field.Record, list []Input, wrong error) dataset {
 		inputs, query, wrong = parseJoinAll(placeholder, list)
 	}
 	if query == nil {
-		op := &exec.Operator{Node: plan.Node{Kind: plan.Narrow, Op: "JoinAll"}}
+		op := &exec.Operator{Kind: plan.Narrow, Op: "JoinAll"}
 		for _, in := range list {
 			if in.records.job == job {
 				op.Inputs = append(op.Inputs, in.records.node)

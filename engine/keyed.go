@@ -39,7 +39,7 @@ func (in dataset) exchange(name string, out reflect.Type, order plan.Order, x pl
 	for _, o := range opts {
 		o(&x)
 	}
-	return in.job.add(&exec.Operator{Node: plan.Node{Kind: plan.Exchange, Op: name, Order: order, Inputs: []int{in.node}, Exchange: &x}}, out, wrong...)
+	return in.job.add(&exec.Operator{Kind: plan.Exchange, Op: name, Order: order, Inputs: []int{in.node}, Exchange: &x}, out, wrong...)
 }
 
 // byKey returns records of a type with a key. The error says why they can't be shuffled by it.

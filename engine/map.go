@@ -16,7 +16,7 @@ import (
 // narrow adds an operator that works on each record separately. Order says what it does about the order of records. A wrong value can lose
 // records when a task runs again.
 func (in dataset) narrow(name string, out reflect.Type, order plan.Order, wrong error, link func(t *exec.Task, out dataset, to exec.Stream) exec.Stream) dataset {
-	op := &exec.Operator{Node: plan.Node{Kind: plan.Narrow, Op: name, Order: order, Inputs: []int{in.node}}}
+	op := &exec.Operator{Kind: plan.Narrow, Op: name, Order: order, Inputs: []int{in.node}}
 	d := in.job.add(op, out)
 	if wrong != nil {
 		in.job.mistake(op, wrong)
@@ -160,7 +160,7 @@ func Union[T any](first Dataset[T], more ...Dataset[T]) Dataset[T] {
 }
 
 func union(name string, typ reflect.Type, all []dataset) dataset {
-	op := &exec.Operator{Node: plan.Node{Kind: plan.Narrow, Op: name}}
+	op := &exec.Operator{Kind: plan.Narrow, Op: name}
 	for _, d := range all {
 		op.Inputs = append(op.Inputs, d.node)
 	}

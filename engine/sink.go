@@ -72,7 +72,7 @@ func (in dataset) to(typ reflect.Type, sink anySink) {
 
 func (in dataset) toParts(typ reflect.Type, sink anySink) dataset {
 	location := sink.Location
-	op := &exec.Operator{Node: plan.Node{Kind: plan.Sink, Op: sink.Op, Inputs: []int{in.node}, Sink: &location}}
+	op := &exec.Operator{Kind: plan.Sink, Op: sink.Op, Inputs: []int{in.node}, Sink: &location}
 	out := in.job.add(op, typ)
 	records := out.columns(sink.Codec).Checked(sink.Check)
 	if sink.Err != nil {

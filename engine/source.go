@@ -63,7 +63,7 @@ type anySource = Source[struct{}]
 
 func (j *Job) from(typ reflect.Type, src anySource) dataset {
 	input := src.Input
-	op := &exec.Operator{Node: plan.Node{Kind: plan.Source, Op: src.Op, Source: &input, Reduces: uint8(min(max(src.Conditions, 0), 3))}}
+	op := &exec.Operator{Kind: plan.Source, Op: src.Op, Source: &input, Reduces: uint8(min(max(src.Conditions, 0), 3))}
 	if src.Codec != nil { // it may take other columns than the type's schema names, by json tags
 		src.Options += "\n" + describe(src.Codec.Schema())
 	}

@@ -92,11 +92,11 @@ func newLoop(p *prepared, attempts *attempt.Job) (*loop, error) {
 		freeSlot:      make(chan struct{}, 1),
 	}
 	l.taskScheduler.Put(schedule.Worker{
-		ID:        worker,
-		Slots:     capacity.slots,
-		NoExtra:   true, // assign adds slots while attempts wait
-		Universal: true,
-		Kind:      schedule.Kind{MemoryBytes: p.config.MemoryBytes},
+		ID:          worker,
+		Slots:       capacity.slots,
+		NoExtra:     true, // assign adds slots while attempts wait
+		Universal:   true,
+		MemoryBytes: p.config.MemoryBytes,
 	})
 	attempts.Ledger.SetTotal(p.config.MemoryBytes, l.limitMemory)
 	l.record()

@@ -98,7 +98,7 @@ func (s *Store) NewWriter(c *coro.Coroutine, share *budget.Share, attempt string
 // given order.
 func (s *Store) NewReader(c *coro.Coroutine, producers []Producer, exchange int, schema *arrow.Schema, lo, hi int) *Reader {
 	return &Reader{
-		c: c, store: s, producers: producers, position: position{exchange: exchange, partition: lo, hi: hi},
+		c: c, store: s, producers: producers, exchange: exchange, partition: lo, hi: hi,
 		decoder: newDecoder(schema),
 	}
 }

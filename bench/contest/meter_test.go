@@ -65,7 +65,7 @@ func TestPeaksOfServersCountInPlaceOfTheProgram(t *testing.T) {
 }
 
 func TestRoundForMemoryIsNotTimed(t *testing.T) {
-	if r := (rounds{Contest: Contest{Rounds: 1}, last: 2}); r.metered(1) || !r.metered(2) {
+	if r := (rounds{Rounds: 1, last: 2}); r.metered(1) || !r.metered(2) {
 		t.Errorf("memory is watched in the timed round: %t, in the last one: %t", r.metered(1), r.metered(2))
 	}
 	got := summary([]Usage{{Wall: time.Second, CPU: time.Second}, {Wall: time.Hour, CPU: time.Hour, PeakBytes: 7}}, 1)

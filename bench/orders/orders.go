@@ -77,7 +77,7 @@ func File(n int64, seed uint64) chunks.File {
 
 func random(r *rand.Rand) *Order {
 	o := &Order{
-		Audit:    Audit{Created: time.Unix(1_700_000_000+r.Int64N(1e8), 0).UTC()},
+		Created:  time.Unix(1_700_000_000+r.Int64N(1e8), 0).UTC(),
 		Customer: fmt.Sprint("customer-", r.IntN(100_000)),
 		Status:   Status(r.IntN(len(statuses))),
 		Client:   netip.AddrFrom4([4]byte{10, byte(r.Uint32()), byte(r.Uint32()), byte(r.Uint32())}),

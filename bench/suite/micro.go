@@ -123,9 +123,9 @@ func (m microBenchmark) values(out, name string) []float64 {
 
 // trimCores removes the number of cores that go test appends to a benchmark's name.
 func trimCores(name string) string {
-	if i := strings.LastIndexByte(name, '-'); i >= 0 {
-		if _, err := strconv.Atoi(name[i+1:]); err == nil {
-			return name[:i]
+	if before, after, ok := strings.CutLast(name, "-"); ok {
+		if _, err := strconv.Atoi(after); err == nil {
+			return before
 		}
 	}
 	return name

@@ -28,14 +28,12 @@ type joinWorkload struct {
 }
 
 var skewedJoins = joinWorkload{
-	workload: workload{
-		title:      "Skewed joins",
-		queries:    joinqueries.Set,
-		titles:     joinqueries.Titles,
-		generate:   generateWithPython("make_joins.py"),
-		absentPeer: datafusion,
-		jobs:       []queryJob{{name: orderedByHand, command: "./jobs/joins", flags: []string{"--by-hand"}}, withJoinAll("./jobs/joins")},
-	},
+	title:        "Skewed joins",
+	queries:      joinqueries.Set,
+	titles:       joinqueries.Titles,
+	generate:     generateWithPython("make_joins.py"),
+	absentPeer:   datafusion,
+	jobs:         []queryJob{{name: orderedByHand, command: "./jobs/joins", flags: []string{"--by-hand"}}, withJoinAll("./jobs/joins")},
 	cyclic:       joinqueries.Cyclic,
 	byHandFiles:  "jobs/joins/by_hand_*.go",
 	joinAllFiles: "jobs/joins/natural_*.go",
@@ -44,15 +42,13 @@ var skewedJoins = joinWorkload{
 // tpchJoins has the queries of TPC-H that join four or more tables. The job that is ordered by hand shares its helpers with the
 // other queries, so its lines are not counted.
 var tpchJoins = joinWorkload{
-	workload: workload{
-		title:      "TPC-H joins",
-		queries:    queries.Set{Name: tpch.Set.Name, Files: tpch.Set.Files, Only: []int{2, 5, 7, 8, 9, 10, 21}},
-		generate:   generateTPCH,
-		floats:     tpchWorkload.floats,
-		absentPeer: datafusion,
-		jobs:       []queryJob{{name: orderedByHand, command: "./jobs/tpch"}, withJoinAll("./jobs/tpchjoins")},
-	},
-	cyclic: []int{5, 7}, // in query 7, the condition on both nations closes the cycle
+	title:      "TPC-H joins",
+	queries:    queries.Set{Name: tpch.Set.Name, Files: tpch.Set.Files, Only: []int{2, 5, 7, 8, 9, 10, 21}},
+	generate:   generateTPCH,
+	floats:     tpchWorkload.floats,
+	absentPeer: datafusion,
+	jobs:       []queryJob{{name: orderedByHand, command: "./jobs/tpch"}, withJoinAll("./jobs/tpchjoins")},
+	cyclic:     []int{5, 7}, // in query 7, the condition on both nations closes the cycle
 }
 
 func withJoinAll(command string) queryJob {

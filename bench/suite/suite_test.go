@@ -14,8 +14,8 @@ import (
 
 func TestScoresBecomeRows(t *testing.T) {
 	got := rowsOf("count", 8e6, []contest.Score{
-		{Contestant: limit, Usage: contest.Usage{Wall: time.Second, CPU: 2 * time.Second, PeakBytes: 3e6}},
-		{Contestant: duckdb, Usage: contest.Usage{Wall: 4 * time.Second}},
+		{Contestant: limit, Wall: time.Second, CPU: 2 * time.Second, PeakBytes: 3e6},
+		{Contestant: duckdb, Wall: 4 * time.Second},
 	})
 	want := []report.Row{
 		{Benchmark: "count", Contestant: limit, Seconds: 1, Rate: 8, CoreRate: 4, PeakMB: 3, Speed: map[string]float64{limit: 1, duckdb: 4}},

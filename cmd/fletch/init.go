@@ -12,7 +12,7 @@ import (
 )
 
 func initCommand() *cli.Command {
-	how := lookSettings{Config: inspect.Config{OtherFiles: true}} // the job has --input
+	how := lookSettings{OtherFiles: true} // the job has --input
 	return withHelp(&cli.Command{
 		Name:      "init",
 		Usage:     "make a directory with a new job",

@@ -81,7 +81,7 @@ type schemaJSON struct {
 }
 
 func headCommand() *cli.Command {
-	how := lookSettings{Config: inspect.Config{Records: 10}}
+	how := lookSettings{Records: 10}
 	var out output
 	return command(&cli.Command{Name: "head", Usage: "show the first records of an input", ArgsUsage: "PATH",
 		Description: pathHelp + ` The records are those that a job gets with

@@ -22,7 +22,7 @@ type busyCluster struct{ jobs []client.Job }
 
 func (c *busyCluster) add(n int, state report.State) {
 	for range n {
-		c.jobs = slices.Insert(c.jobs, 0, client.Job{Job: report.Job{ID: fmt.Sprint("job-", len(c.jobs)), State: state}})
+		c.jobs = slices.Insert(c.jobs, 0, client.Job{ID: fmt.Sprint("job-", len(c.jobs)), State: state})
 	}
 }
 

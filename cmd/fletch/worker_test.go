@@ -10,8 +10,6 @@ import (
 	"testing"
 
 	"github.com/urfave/cli/v2"
-
-	"fletch/worker"
 )
 
 // TestSiblingMasterDir finds the data of the packages' master, which jobs must not see. Other directories may be those of jobs.
@@ -49,7 +47,7 @@ func TestReadMasterSection(t *testing.T) {
 		if err != nil || s.Insecure != test.insecure || test.hidden != "" && !slices.Contains(s.Hide, test.hidden) {
 			t.Errorf("%s: insecure %v, hides %q, %v", test.file, s.Insecure, s.Hide, err)
 		}
-		s = workerSettings{Config: worker.Config{Listen: "0.0.0.0:7401"}}
+		s = workerSettings{Listen: "0.0.0.0:7401"}
 		if err := s.readMasterSection(cli.NewContext(nil, flag.NewFlagSet("", flag.ContinueOnError), nil)); err != nil || s.Insecure {
 			t.Errorf("%s: a worker that other machines reach is open, %v", test.file, err)
 		}

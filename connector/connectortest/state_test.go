@@ -276,7 +276,7 @@ func (d *database) commitWith(ctx context.Context, id string, receipts []string,
 
 func databaseWith(bug string, effect connector.Effect) func(*testing.T) Sink[int, string] {
 	return func(*testing.T) Sink[int, string] {
-		d := &database{store: store{bug: bug}, effect: effect, jobs: map[string]*staging{}, values: map[string][]byte{}}
+		d := &database{bug: bug, effect: effect, jobs: map[string]*staging{}, values: map[string][]byte{}}
 		d.runs = map[int]string{}
 		return Sink[int, string]{
 			New:     d.sink,

@@ -26,7 +26,7 @@ func TestOnlyJoinsSeeOrder(t *testing.T) {
 		"a pipe":            {[]plan.Node{pipe, input, join}, false},
 		"a later sample":    {[]plan.Node{input, join, sample}, false},
 	} {
-		task := &Task{program: Program{{}}, run: run{stage: new(plan.Stage)}}
+		task := &Task{program: Program{{}}, stage: new(plan.Stage)}
 		for i, n := range c.chain {
 			if n.ID = i + 1; n.Inputs == nil {
 				n.Inputs = []int{i}

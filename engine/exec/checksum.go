@@ -6,7 +6,6 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/internal/base/data/batch"
 	"fletch/internal/base/data/rowhash"
 	"fletch/internal/base/plan"
 )
@@ -34,7 +33,7 @@ type Coverage struct {
 
 // WholeInput returns the coverage of all fields of the input, whose records have the given type.
 func WholeInput(typ reflect.Type) Coverage {
-	return Coverage{Input: []rowhash.Field{{KeyField: batch.KeyField{Type: typ}}}}
+	return Coverage{Input: []rowhash.Field{{Type: typ}}}
 }
 
 // summer returns the summer of a dataset, or nil.

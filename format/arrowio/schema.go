@@ -67,7 +67,7 @@ func (r *schemaReader) column(t flatbuffers.Table, depth int) *column {
 	if r.fields++; r.fields > len(t.Bytes)/minFieldBytes || depth > maxDepth {
 		panic("the schema has fields that contain each other")
 	}
-	c := &column{Field: arrow.Field{Name: string(r.bytes(t, slotFieldName, 1)), Nullable: t.GetBoolSlot(slotFieldNullable, false)}}
+	c := &column{Name: string(r.bytes(t, slotFieldName, 1)), Nullable: t.GetBoolSlot(slotFieldNullable, false)}
 	for f := range arrowmeta.Tables(t, slotFieldChildren) {
 		c.inner = append(c.inner, r.column(f, depth+1))
 	}

@@ -98,7 +98,7 @@ func (t *rowEncoder) branch(n *node, above []*nulls) branch {
 	if !n.group {
 		f := n.field
 		f.Name = n.name
-		added := &cell{values: values{encoder: newEncoder(f)}, above: above}
+		added := &cell{encoder: newEncoder(f), above: above}
 		t.cells, t.fields = append(t.cells, added), append(t.fields, f)
 		return func(c arrow.Array) {
 			own.reset(c)

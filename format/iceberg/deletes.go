@@ -97,7 +97,7 @@ func (x *deleteIndex) share(file table.DeleteFile, partition string, ids []int32
 		if err != nil {
 			return err
 		}
-		x.byPartition[partition] = slices.Insert(x.byPartition[partition], i, &deleteGroup{Deletes: table.Deletes{Keys: keys}, ids: ids})
+		x.byPartition[partition] = slices.Insert(x.byPartition[partition], i, &deleteGroup{Keys: keys, ids: ids})
 	}
 	g := x.byPartition[partition][i]
 	g.Files, g.newest = append(g.Files, file), max(g.newest, file.Sequence)

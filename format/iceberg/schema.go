@@ -24,7 +24,7 @@ type schema struct {
 }
 
 func newSchema(m *metadata, id int32) (_ *schema, err error) {
-	s := &schema{Schema: table.Schema{ByID: true}, paths: map[int32][]*table.Field{}}
+	s := &schema{ByID: true, paths: map[int32][]*table.Field{}}
 	s.others = slices.SortedFunc(slices.Values(m.Schemas), func(a, b part) int { return cmp.Compare(a.SchemaID, b.SchemaID) })
 	var mappings []mapping
 	if text := m.Properties.NameMapping; text == "" {

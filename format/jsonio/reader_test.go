@@ -40,11 +40,10 @@ type test struct {
 }
 
 func newTest() *test {
-	return &test{chunk: lines.ChunkBytes, settings: settings{
+	return &test{chunk: lines.ChunkBytes,
 		ctx: context.Background(), maxLine: 1 << 20, memory: inputtest.Ample(), start: now,
 		do: func(f func() error) error { return f() }, alive: func() {},
-		reject: func(string, int64, []byte, error) (bool, error) { return false, nil },
-	}}
+		reject: func(string, int64, []byte, error) (bool, error) { return false, nil }}
 }
 
 // quarantine makes a test quarantine all bad records.

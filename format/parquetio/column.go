@@ -37,7 +37,7 @@ func newColumn(s *leaf, d *parquet.Decompressor, used bool) *column {
 	if s.codec.Width == 0 && s.codec.Convert != nil { // text of a decimal or a UUID
 		size = 3*size + int(max(s.node.Logical.Scale, 0))
 	}
-	c := &column{leaf: s, pages: pages{decompressor: d}, valueBytes: size, used: used, rowBytes: cmp.Or(size, 16)}
+	c := &column{leaf: s, decompressor: d, valueBytes: size, used: used, rowBytes: cmp.Or(size, 16)}
 	if k := s.node.Constant; k != nil {
 		if c.constant, c.rowBytes = newConstantColumn(s.node), c.rowBytes+len(k.Value); k.Host != nil {
 			c.leaf = &leaf{node: k.Host, path: s.path}

@@ -73,7 +73,7 @@ type batchPlace struct {
 }
 
 func newReader(a *taskEnv, schema *arrow.Schema, o *options, split plan.Split) *reader {
-	r := &reader{taskEnv: a, records: schema, options: o, sample: newSampler(split), lookahead: lookahead{files: split.Files}}
+	r := &reader{taskEnv: a, records: schema, options: o, sample: newSampler(split), files: split.Files}
 	a.memory.reclaim = r.suspendColumn
 	if o.partial && a.warnIfAll != nil {
 		r.names = newNames(schema, o.conditions)

@@ -12,7 +12,7 @@ import (
 var gpu = []string{"gpu"}
 
 func TestLabels(t *testing.T) {
-	c := newShared(t, Worker{ID: "cpu", Slots: 2}, Worker{ID: "gpu", Slots: 1, Kind: Kind{Labels: gpu, Dedicated: true}})
+	c := newShared(t, Worker{ID: "cpu", Slots: 2}, Worker{ID: "gpu", Slots: 1, Labels: gpu, Dedicated: true})
 	c.submit("a", 9, 0, plan.Needs{})
 	c.submit("x", 9, 0, plan.Needs{Labels: []string{"eu", "gpu"}})
 	wantStarts(t, c.assign(), "a0:cpu a1:cpu")
@@ -26,8 +26,8 @@ func TestLabels(t *testing.T) {
 }
 
 func TestMemoryRequests(t *testing.T) {
-	large := Worker{ID: "large", Slots: 8, Kind: Kind{MemoryBytes: 300}}
-	c := newShared(t, Worker{ID: "small", Slots: 8, Kind: Kind{MemoryBytes: 149}}, large)
+	large := Worker{ID: "large", Slots: 8, MemoryBytes: 300}
+	c := newShared(t, Worker{ID: "small", Slots: 8, MemoryBytes: 149}, large)
 	c.submit("a", 9, 0, plan.Needs{MemoryBytes: 100})
 	wantStarts(t, c.assign(), "a0:large a1:large")
 
@@ -41,20 +41,20 @@ func TestMemoryRequests(t *testing.T) {
 }
 
 func TestUniversalWorker(t *testing.T) {
-	c := newShared(t, Worker{ID: "w", Slots: 8, Universal: true, Kind: Kind{MemoryBytes: 10}})
+	c := newShared(t, Worker{ID: "w", Slots: 8, Universal: true, MemoryBytes: 10})
 	c.submit("a", 9, 0, plan.Needs{Labels: gpu, MemoryBytes: 100})
 	wantStarts(t, c.assign(), "a0:w")
 	wantStarts(t, c.finish(0), "a1:w")
 }
 
 func TestRetryOnLargerWorker(t *testing.T) {
-	c := newShared(t, Worker{ID: "s1", Slots: 30, Kind: Kind{MemoryBytes: 1000}}, Worker{ID: "s2", Slots: 20, Kind: Kind{MemoryBytes: 1010}})
+	c := newShared(t, Worker{ID: "s1", Slots: 30, MemoryBytes: 1000}, Worker{ID: "s2", Slots: 20, MemoryBytes: 1010})
 	c.submit("a", 3, 0, plan.Needs{})
 	wantStarts(t, c.assign(), "a0:s1 a1:s1 a2:s1")
 	if c.HasLarger(c.running[0].Attempt) {
 		t.Error("a worker of about the same size counts as larger")
 	}
-	c.Put(Worker{ID: "large", Slots: 8, Kind: Kind{MemoryBytes: 2500}})
+	c.Put(Worker{ID: "large", Slots: 8, MemoryBytes: 2500})
 	for _, s := range slices.Clone(c.running) {
 		if !c.HasLarger(s.Attempt) {
 			t.Error("the large worker does not count")
@@ -69,7 +69,7 @@ func TestRetryOnLargerWorker(t *testing.T) {
 
 // TestCrowdedOut has a task that is killed again and again on the largest worker, whose memory another user has asked for.
 func TestCrowdedOut(t *testing.T) {
-	c := newShared(t, Worker{ID: "large", Slots: 8, Kind: Kind{MemoryBytes: 3000}})
+	c := newShared(t, Worker{ID: "large", Slots: 8, MemoryBytes: 3000})
 	c.submit("a", 9, 0, plan.Needs{MemoryBytes: 1000})
 	c.assign()
 	c.submit("b", 1, 0, plan.Needs{})
@@ -79,7 +79,7 @@ func TestCrowdedOut(t *testing.T) {
 		mustApply(t, c.m, state.Fail{Attempt: id, Class: fault.Interrupted, Worker: "large", Epoch: epochOf(c.m, "large"), ExceededBytes: 2991, At: c.args.Now})
 		c.End(id)
 		c.running, c.args.Now = c.running[:2], c.args.Now.Add(state.LongestPause)
-		c.Put(Worker{ID: "small", Slots: 30, Kind: Kind{MemoryBytes: 1000}})
+		c.Put(Worker{ID: "small", Slots: 30, MemoryBytes: 1000})
 	}
 	wantStarts(t, c.assign(), "")
 	wantStarts(t, c.finish(0), "")
@@ -91,7 +91,7 @@ func TestCrowdedOut(t *testing.T) {
 }
 
 func TestDedicatedSlotsAreNoShare(t *testing.T) {
-	c := newShared(t, Worker{ID: "cpu", Slots: 4}, Worker{ID: "gpu", Slots: 20, Kind: Kind{Labels: gpu, Dedicated: true}})
+	c := newShared(t, Worker{ID: "cpu", Slots: 4}, Worker{ID: "gpu", Slots: 20, Labels: gpu, Dedicated: true})
 	c.submit("g", 500, 0, plan.Needs{Labels: gpu})
 	c.submit("x", 9, 0, plan.Needs{Labels: []string{"typo"}})
 	c.submit("a", 500, 0, plan.Needs{})
@@ -102,7 +102,7 @@ func TestDedicatedSlotsAreNoShare(t *testing.T) {
 }
 
 func TestLimitIsSharedWithPlainJobs(t *testing.T) {
-	c := newShared(t, Worker{ID: "cpu", Slots: 4}, Worker{ID: "gpu", Slots: 4, Kind: Kind{Labels: gpu, Dedicated: true}})
+	c := newShared(t, Worker{ID: "cpu", Slots: 4}, Worker{ID: "gpu", Slots: 4, Labels: gpu, Dedicated: true})
 	c.args.Quotas["a"] = state.Quota{MaxSlots: 2}
 	c.submit("ag", 9, 0, plan.Needs{Labels: gpu})
 	c.assign()
@@ -112,7 +112,7 @@ func TestLimitIsSharedWithPlainJobs(t *testing.T) {
 }
 
 func TestClaimOfBusyUser(t *testing.T) {
-	c := newShared(t, Worker{ID: "small", Slots: 20, Kind: Kind{MemoryBytes: 100}}, Worker{ID: "large", Slots: 4, Kind: Kind{MemoryBytes: 300}})
+	c := newShared(t, Worker{ID: "small", Slots: 20, MemoryBytes: 100}, Worker{ID: "large", Slots: 4, MemoryBytes: 300})
 	c.submit("b", 9, 0, plan.Needs{MemoryBytes: 100})
 	c.assign()
 	c.submit("a", 9, 0, plan.Needs{})

@@ -76,7 +76,7 @@ func TestReplanRestartsReaders(t *testing.T) {
 func TestListedTwice(t *testing.T) {
 	g, splits := parseGraph(t, "read 2\nwrite 0")
 	d := drive(t, g, splits)
-	if before := d.job(); d.apply(Listed{Job: "a", Listing: plan.Listing{Splits: map[int][]plan.Split{0: splits[0][:1]}}}).Job != before {
+	if before := d.job(); d.apply(Listed{Job: "a", Splits: map[int][]plan.Split{0: splits[0][:1]}}).Job != before {
 		t.Error("the second listing has changed the job")
 	}
 }

@@ -244,7 +244,7 @@ func (j *Job) forgetQuarantine(stage int) *Job {
 func (j *Job) compactQuarantine() (counts []*Quarantined) {
 	for _, s := range j.Stages {
 		if n := j.FailedRecords(s.ID); n > 0 {
-			counts = append(counts, &Quarantined{Stage: s.ID, Quarantine: plan.Quarantine{Part: plan.Part{Rows: n}, Lost: j.Lost(s.ID)}})
+			counts = append(counts, &Quarantined{Stage: s.ID, Part: plan.Part{Rows: n}, Lost: j.Lost(s.ID)})
 		}
 	}
 	return counts

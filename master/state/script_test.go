@@ -165,7 +165,7 @@ func checksumsOf(t *testing.T, d *datadriven.TestData, outputs []plan.ShuffleOut
 	d.ScanArgs(t, "sum", &sum)
 	for _, out := range outputs {
 		checksum := plan.Checksum{Sum: sum, Scale: min(sum, 1)}
-		all = append(all, plan.Summed{Dataset: plan.Dataset{Node: out.Exchange}, Checksum: checksum})
+		all = append(all, plan.Summed{Node: out.Exchange, Checksum: checksum})
 	}
 	return all
 }

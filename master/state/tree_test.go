@@ -6,8 +6,6 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
-
-	"fletch/internal/base/plan"
 )
 
 // TestTree compares the tree with a plain slice, and checks that a change leaves older trees as they are.
@@ -16,7 +14,7 @@ func TestTree(t *testing.T) {
 		n := rapid.OneOf(rapid.IntRange(1, 200), rapid.SampledFrom([]int{64, 65, 4096, 4097})).Draw(t, "len")
 		model := make([]*Task, n)
 		for i := range model {
-			model[i] = &Task{Task: plan.Task{Index: i}, Committed: rapid.Bool().Draw(t, "committed")}
+			model[i] = &Task{Index: i, Committed: rapid.Bool().Draw(t, "committed")}
 		}
 		old := newTree(n, func(i int) *Task { return model[i] })
 		now := old
@@ -24,7 +22,7 @@ func TestTree(t *testing.T) {
 		changed := append([]*Task(nil), model...)
 		for range rapid.IntRange(0, 100).Draw(t, "changes") {
 			i := rapid.IntRange(0, n-1).Draw(t, "index")
-			changed[i] = &Task{Task: plan.Task{Index: i}, Committed: rapid.Bool().Draw(t, "committed")}
+			changed[i] = &Task{Index: i, Committed: rapid.Bool().Draw(t, "committed")}
 			now = now.set(i, changed[i])
 		}
 		for i := range changed {

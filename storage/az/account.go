@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
 	"github.com/Azure/azure-sdk-for-go/sdk/azidentity"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
 
@@ -133,7 +132,7 @@ func (a account) open(name string, options *container.ClientOptions) (*container
 		return container.NewClientWithNoCredential(address+"?"+a.sas, options)
 	}
 	identity, err := azidentity.NewDefaultAzureCredential(&azidentity.DefaultAzureCredentialOptions{
-		ClientOptions: azcore.ClientOptions{Transport: options.Transport}, // with the usual retries
+		Transport: options.Transport, // with the usual retries
 	})
 	if err != nil {
 		return nil, err

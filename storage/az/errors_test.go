@@ -11,7 +11,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
 
 	"fletch/fault"
@@ -87,7 +86,7 @@ func TestErrors(t *testing.T) {
 					t.Fatal(err)
 				}
 				if c.account == (account{name: "acc", endpoint: "https://acc.example"}) { // as if azidentity had found one
-					store.container, err = container.NewClientWithNoCredential("https://acc.example/box", &container.ClientOptions{ClientOptions: azcore.ClientOptions{Transport: web}})
+					store.container, err = container.NewClientWithNoCredential("https://acc.example/box", &container.ClientOptions{Transport: web})
 					if err != nil {
 						t.Fatal(err)
 					}
@@ -108,7 +107,7 @@ func TestErrors(t *testing.T) {
 }
 
 func TestClockIsOff(t *testing.T) {
-	c := client{account: account{key: secret}}
+	c := client{key: secret}
 	text := c.refusal(toRead, "AuthenticationFailed", http.Header{"Date": {time.Now().Add(-2 * time.Hour).UTC().Format(http.TimeFormat)}})
 	if text != "the clock of this machine is off by 2h0m0s: set it" {
 		t.Error(text)

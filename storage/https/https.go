@@ -43,7 +43,7 @@ func (servers) Find(ctx context.Context, name string, _ func(string) bool) (foun
 	if err != nil {
 		return nil, nil, fmt.Errorf("input %s: %w", name, err)
 	}
-	return []provider.Object{{Info: provider.Info{Name: name, Size: v.size}, Version: v.String(), Whole: v.whole}}, nil, nil
+	return []provider.Object{{Name: name, Size: v.size, Version: v.String(), Whole: v.whole}}, nil, nil
 }
 
 // check refuses names that are not those of one file.

@@ -10,7 +10,6 @@ import (
 	"fletch/fault"
 	"fletch/internal/base/diag/faulttest"
 	"fletch/internal/base/files/object"
-	"fletch/internal/base/files/object/objecttest"
 	"fletch/internal/base/files/publish"
 	"fletch/internal/base/plan"
 	"fletch/internal/driver/commit/dirstore"
@@ -130,7 +129,7 @@ func TestWhichEndpointsAreProbed(t *testing.T) {
 
 // TestConditionIsCheckedBeforeARetry lets another writer come between two tries of a write.
 func TestConditionIsCheckedBeforeARetry(t *testing.T) {
-	m := &mock{bucket: "b", Memory: objecttest.Memory{IgnoresAbsent: true}}
+	m := &mock{bucket: "b", IgnoresAbsent: true}
 	m.rule = refusing(500, "InternalError", func(r *http.Request) bool {
 		if r.Method != http.MethodPut || r.URL.Path != "/b/commit" || m.Has("commit") {
 			return false

@@ -190,7 +190,7 @@ func (t *attempt) store(w *written) (*plan.Result, error) {
 	if len(w.failed) > 0 {
 		// What is quarantined is published with the job's first output.
 		sink := slices.IndexFunc(t.job.graph.Nodes, func(n plan.Node) bool { return n.Kind == plan.Sink })
-		quarantined := part{Part: plan.Part{Sink: sink, Name: w.name + "-quarantine", Rows: int64(len(w.failed))}, content: contentOf(w.failed)}
+		quarantined := part{Sink: sink, Name: w.name + "-quarantine", Rows: int64(len(w.failed)), content: contentOf(w.failed)}
 		r.Quarantine = &plan.Quarantine{First: "a function fails", Part: quarantined.Part}
 		for _, rec := range w.failed {
 			r.Quarantine.Records = append(r.Quarantine.Records, idOf(rec))

@@ -81,7 +81,7 @@ func (r *run) pass(run plan.Run) {
 			r.at[id] = in
 		case n.Kind == plan.Sink:
 			r.out.parts = append(r.out.parts, part{
-				Part:    plan.Part{Sink: id, Partition: p, Name: outputID(r.out.name, id) + "-" + strconv.Itoa(p), Rows: int64(len(in))},
+				Sink: id, Partition: p, Name: outputID(r.out.name, id) + "-" + strconv.Itoa(p), Rows: int64(len(in)),
 				content: contentOf(in),
 			})
 		case n.Checkpoint != nil:

@@ -56,7 +56,7 @@ func (r *run) beginChecksums(stage *plan.Stage) {
 			continue
 		}
 		r.task.Summers = append(r.task.Summers, &exec.Summer{
-			Summed:  plan.Summed{Dataset: c.Dataset, Checksum: plan.NoRows()},
+			Dataset: c.Dataset, Checksum: plan.NoRows(),
 			Ordered: c.Ordered,
 			Drains:  c.Compared || r.latest.Has(c.Dataset) || r.job.checks().sealed.Has(c.Dataset),
 		})

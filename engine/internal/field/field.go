@@ -47,7 +47,7 @@ func (r Record) Has(p Pointer) bool { return uintptr(p.Address)-uintptr(r.Addres
 
 // Find returns the place of a field. The error says what is wrong with the pointer.
 func (r Record) Find(p Pointer) (Place, error) {
-	place := Place{KeyField: batch.KeyField{Offset: uintptr(p.Address) - uintptr(r.Address), Type: p.Type}}
+	place := Place{Offset: uintptr(p.Address) - uintptr(r.Address), Type: p.Type}
 	if !r.Has(p) {
 		return place, fmt.Errorf("its %v is not a field of the %v that the function was given: pass an address such as &rec.Field, "+
 			"and compute other values with a Map first", reflect.PointerTo(p.Type), r.Type)

@@ -74,7 +74,7 @@ func (p *Prefetcher) Add(f provider.File, step int, streams ...[]Span) {
 		total, before := Bytes(spans), int64(0)
 		for _, s := range spans {
 			for at := s.From; at < s.To; at += requestBytes {
-				piece := &request{Span: Span{From: at, To: min(at+requestBytes, s.To)}, file: file, first: step, last: step}
+				piece := &request{From: at, To: min(at+requestBytes, s.To), file: file, first: step, last: step}
 				if piece.progress = float64(before) / float64(total); s.Skipped {
 					piece.progress += float64(i - len(streams))
 				}

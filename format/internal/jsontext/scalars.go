@@ -26,7 +26,7 @@ type scalars[E any] struct {
 }
 
 func newScalars[E any](typ arrow.DataType, name string, reserve Reserve, parse func(*Text, int) (E, int)) *scalars[E] {
-	return &scalars[E]{buffer: buffer[E]{reserve: reserve}, typ: typ, name: name, parse: parse}
+	return &scalars[E]{reserve: reserve, typ: typ, name: name, parse: parse}
 }
 
 func (c *scalars[E]) read(t *Text, at int) (int, error) {

@@ -43,7 +43,7 @@ func TestDivisionReadsEverythingOnce(t *testing.T) {
 		{"before the split", SampledSplits, true, sample(SampleRange{Offset: 9, Length: 5}), "can't read this sample"},
 		{"after the split", SampledSplits, true, sample(SampleRange{Offset: 15, Length: 6}), "can't read this sample"},
 	} {
-		s := &Spec{Stage: Stage{Partitions: 3, Sampled: test.sampled}, Rule: TaskRule{Kind: test.kind, Items: 3}}
+		s := &Spec{Partitions: 3, Sampled: test.sampled, Rule: TaskRule{Kind: test.kind, Items: 3}}
 		tasks, err := (&Division{Shares: test.shares}).Tasks(s, splits)
 		if (err == nil) != (test.want == "") || !strings.Contains(fmt.Sprint(err), test.want) || err == nil && len(tasks) != len(test.shares) {
 			t.Errorf("%s: %d tasks and %v, want %q", test.name, len(tasks), err, test.want)

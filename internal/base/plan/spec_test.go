@@ -25,9 +25,9 @@ func TestCheckPlan(t *testing.T) {
 		},
 	} {
 		g, p := twoSinks(t), &plan.Plan{Stages: []plan.Spec{
-			{Stage: plan.Stage{Nodes: []int{0, 1, 2}, Outputs: []int{2}, OutputPartitions: []int{3}}, Writes: []plan.OutputKind{plan.Blocks}, Rule: plan.TaskRule{Kind: plan.EachSplit}},
+			{Nodes: []int{0, 1, 2}, Outputs: []int{2}, OutputPartitions: []int{3}, Writes: []plan.OutputKind{plan.Blocks}, Rule: plan.TaskRule{Kind: plan.EachSplit}},
 			{
-				Stage:  plan.Stage{ID: 1, Root: 2, Nodes: []int{2, 3, 4}, Outputs: []int{3, 4}, OutputPartitions: []int{0, 0}, Parents: []int{0}, Partitions: 3},
+				ID: 1, Root: 2, Nodes: []int{2, 3, 4}, Outputs: []int{3, 4}, OutputPartitions: []int{0, 0}, Parents: []int{0}, Partitions: 3,
 				Inputs: []int{2}, Writes: []plan.OutputKind{plan.Parts, plan.Parts}, Rule: plan.TaskRule{Kind: plan.GroupedPartitions},
 			},
 		}}

@@ -22,8 +22,8 @@ func (c *checker) checksums(list []*Checksum) plan.Checksums {
 	}
 	return Each(list, func(m *Checksum) plan.Summed {
 		return plan.Summed{
-			Dataset:  plan.Dataset{Node: c.index("a checksum's node", m.GetNode(), maxNodes), Fork: m.GetFork()},
-			Checksum: plan.Checksum{Sum: m.GetSum(), Scale: m.GetScale()},
+			Node: c.index("a checksum's node", m.GetNode(), maxNodes), Fork: m.GetFork(),
+			Sum: m.GetSum(), Scale: m.GetScale(),
 		}
 	})
 }

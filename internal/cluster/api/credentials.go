@@ -28,7 +28,7 @@ type authInfo struct {
 func (authInfo) AuthType() string { return "fletch" }
 
 func infoOf(peer trust.Identity) authInfo {
-	return authInfo{CommonAuthInfo: grpccredentials.CommonAuthInfo{SecurityLevel: grpccredentials.PrivacyAndIntegrity}, peer: peer}
+	return authInfo{SecurityLevel: grpccredentials.PrivacyAndIntegrity, peer: peer}
 }
 
 func (c credentials) ClientHandshake(ctx context.Context, _ string, raw net.Conn) (net.Conn, grpccredentials.AuthInfo, error) {

@@ -24,7 +24,7 @@ func (e *lostError) LostAttempts() []string { return e.attempts }
 
 type panicError struct{ error }
 
-func (e *panicError) Frames() string { return "main.Job\n\tjob.go:7" }
+func (e panicError) Frames() string { return "main.Job\n\tjob.go:7" }
 
 // wire lists errors and what is left of them on another machine.
 var wire = []struct {
@@ -52,7 +52,7 @@ var wire = []struct {
 		}](err)
 		return ok && slices.Equal(lost.LostAttempts(), []string{"a", "b"})
 	}},
-	{"panic", fault.WithClass(fault.User, fmt.Errorf("task 7: %w", &panicError{errors.New("nil map")})), fault.User, codes.InvalidArgument, func(err error) bool {
+	{"panic", fault.WithClass(fault.User, fmt.Errorf("task 7: %w", panicError{errors.New("nil map")})), fault.User, codes.InvalidArgument, func(err error) bool {
 		framed, ok := errors.AsType[interface {
 			error
 			Frames() string

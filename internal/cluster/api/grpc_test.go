@@ -118,7 +118,7 @@ func TestLargestError(t *testing.T) {
 	for i := range lost {
 		lost[i] = fmt.Sprintf("job-with-a-long-name-0123456789.s%d.t%d.a7", i, i)
 	}
-	want := fault.WithClass(fault.FetchFailed, fmt.Errorf("%w: %s", &panicError{&lostError{lost}}, strings.Repeat("x", maxMessage)))
+	want := fault.WithClass(fault.FetchFailed, fmt.Errorf("%w: %s", panicError{&lostError{lost}}, strings.Repeat("x", maxMessage)))
 	client := connect(t, &answers{get: func(context.Context, *GetJobRequest) (*Job, error) { return nil, want }})
 	_, err := client.GetJob(t.Context(), &GetJobRequest{})
 	if m := ErrorOf(err); fault.ClassOf(err) != fault.FetchFailed || len(m.GetMessage()) != maxMessage || m.GetFrames() == "" {

@@ -34,7 +34,7 @@ func (n *node) watchCandidate() {
 // again.
 func (n *node) forgetLeader() {
 	self, address := raft.ServerID(n.config.ID), raft.ServerAddress(n.config.Address)
-	message := raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: n.raft.CurrentTerm()}
+	message := raft.AppendEntriesRequest{ProtocolVersion: raft.ProtocolVersionMax, Term: n.raft.CurrentTerm()}
 	if err := n.transport.NetworkTransport.AppendEntries(self, address, &message, new(raft.AppendEntriesResponse)); err != nil {
 		n.config.Log.Warn("this master still names a former leader, trying again to forget it", "why", err)
 	}

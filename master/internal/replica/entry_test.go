@@ -39,7 +39,7 @@ func commands() []state.Command {
 	unlisted.Unlisted, unlisted.Plan = true, nil
 	logged := calling
 	logged.Plan = &plan.Plan{RulesID: "0123", Notes: []string{"checkpoint c is used"}, Stages: []plan.Spec{{
-		Stage: plan.Stage{Root: 1, Nodes: []int{1}}, Lookup: plan.LookupLimits{Bytes: 1, Blocks: 2}, InputBytes: 3,
+		Root: 1, Nodes: []int{1}, Lookup: plan.LookupLimits{Bytes: 1, Blocks: 2}, InputBytes: 3,
 		Inputs: []int{1}, Connector: "\xff", Writes: []plan.OutputKind{plan.Receipts}, OmitEmpty: true,
 		Policy: plan.Policy{Slotless: true, SingleAttempts: true, Costly: true, Patience: 14, Limits: []plan.Limit{{Node: 15, Attempts: 16}}},
 		Rule: plan.TaskRule{
@@ -47,7 +47,7 @@ func commands() []state.Command {
 		},
 		Reuse: plan.StageReuse{Unneeded: true, Omit: []int{12}, Stored: true, Upstream: []int{13}, Volatile: true},
 	}}}
-	logged.Plan.Loops = []plan.LoopSpec{{Loop: plan.Loop{Rounds: 1, Next: 3, Done: 4}, Head: 2, Name: "Iterate"}}
+	logged.Plan.Loops = []plan.LoopSpec{{Rounds: 1, Next: 3, Done: 4, Head: 2, Name: "Iterate"}}
 	sample := &plan.Sample{OneIn: 2, Bytes: 3, Ranges: []plan.SampleRange{{File: 1, Offset: 4, Length: 5}}}
 	division := plan.Division{Stage: 1, FiltersJoin: true, Skew: &plan.Skew{Partition: 1, Bytes: 2, MeanBytes: 3}, Shares: []plan.Share{{Hi: 2, Cuts: []int64{1}}, {Lo: 2, Hi: 3, Stripes: 4, Input: 1}, {Lo: 5, Hi: 1 << 40, Weight: 1.5, Sample: sample}}}
 	return []state.Command{
@@ -55,7 +55,7 @@ func commands() []state.Command {
 		logged,
 		state.Plan{Job: "b", Divisions: []plan.Division{division}},
 		unlisted,
-		state.Listed{Job: "b", Listing: plan.Listing{Splits: submit.Splits, Found: map[int]plan.Found{0: {Files: 1, Example: "\xff"}}}, Plan: logged.Plan},
+		state.Listed{Job: "b", Splits: submit.Splits, Found: map[int]plan.Found{0: {Files: 1, Example: "\xff"}}, Plan: logged.Plan},
 		state.Cleaned{Job: "b"},
 		state.Used{Job: "b", Usage: state.Usage{CPU: time.Second, PeakBytes: 7}},
 		state.Move{Job: "j", Attempts: []state.AttemptID{{Job: "j", Task: 3, Term: 1, Number: 4}}, From: state.Holder{Worker: "w1", Epoch: 1}, To: state.Holder{Worker: "w2", Epoch: 2}},

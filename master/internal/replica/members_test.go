@@ -18,7 +18,7 @@ import (
 // join starts a master that waits to be added.
 func (c *cluster) join(id string) *master {
 	c.t.Helper()
-	m := &master{Server: Server{ID: id, Address: loopback.Address()}, dir: c.t.TempDir()}
+	m := &master{ID: id, Address: loopback.Address(), dir: c.t.TempDir()}
 	c.masters[id] = m
 	c.servers = append(c.servers, m.Server)
 	c.run(id, Config{})

@@ -38,7 +38,7 @@ func loopFrom(m *api.SnapshotRecord_Loop) (*state.Loop, error) {
 		err = errors.New("a loop has no head")
 	}
 	l := &state.Loop{
-		LoopSpec: plan.LoopSpec{Head: int(m.GetHead())}, Current: current, Saved: saved, Saves: m.GetSaves(), SavedAt: timeOf(m.GetSavedAtUnixNanos()),
+		Head: int(m.GetHead()), Current: current, Saved: saved, Saves: m.GetSaves(), SavedAt: timeOf(m.GetSavedAtUnixNanos()),
 		Rollbacks: int(m.GetRollbacks()), CutOff: m.GetCutOff(), Converged: m.GetConverged(),
 	}
 	for _, x := range m.GetWritten() {

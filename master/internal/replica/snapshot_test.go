@@ -199,7 +199,7 @@ func TestSnapshotKeepsChecksums(t *testing.T) {
 	apply := func(c state.Command) {
 		t.Helper()
 		if commit, isCommit := c.(state.Commit); isCommit {
-			commit.Result.Checksums = plan.Checksums{{Dataset: plan.Dataset{Node: 1}, Checksum: plan.Checksum{Sum: 7, Scale: 3}}}
+			commit.Result.Checksums = plan.Checksums{{Node: 1, Sum: 7, Scale: 3}}
 			commit.Result.Quarantine = nil
 			c = commit
 		}

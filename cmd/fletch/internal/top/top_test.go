@@ -15,7 +15,7 @@ import (
 func TestCalls(t *testing.T) {
 	calls := report.Stage{ID: 1, Tasks: 16, Completed: 8, Running: 8, Concurrency: 100}
 	calls.Metrics.RowsIn, calls.Metrics.Calls.Done = 1000, 250
-	v := View{Jobs: []client.Job{{Job: report.Job{ID: "enrich", State: report.Running, Stages: []report.Stage{{Tasks: 1, Completed: 1}, calls, {ID: 2}}}}}}
+	v := View{Jobs: []client.Job{{ID: "enrich", State: report.Running, Stages: []report.Stage{{Tasks: 1, Completed: 1}, calls, {ID: 2}}}}}
 	if text := strings.Join(v.Lines(100, 20), "\n"); !strings.Contains(text, "[==        ] 25%") {
 		t.Error(text)
 	}
@@ -23,8 +23,8 @@ func TestCalls(t *testing.T) {
 
 func TestLines(t *testing.T) {
 	v := View{Jobs: []client.Job{
-		{Job: report.Job{ID: "later", State: report.Failed, Error: "bad \x1b[2Jluck\nand more"}},
-		{Job: report.Job{ID: "long", State: report.Running, Stages: []report.Stage{{Tasks: 8, Completed: 8}, {ID: 1}}}},
+		{ID: "later", State: report.Failed, Error: "bad \x1b[2Jluck\nand more"},
+		{ID: "long", State: report.Running, Stages: []report.Stage{{Tasks: 8, Completed: 8}, {ID: 1}}},
 	}}
 	for i := range 100 {
 		v.Status.Workers = append(v.Status.Workers, client.Worker{ID: fmt.Sprint("w", i), State: "ready", Slots: 2})

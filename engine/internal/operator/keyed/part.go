@@ -65,5 +65,5 @@ func (s *Side) IntegersOf(p Part, dst []int64, first unsafe.Pointer) {
 func (s *Side) Wanted(p Part, keys *keyset.Set) exec.Wanted {
 	keyless := slices.Contains(s.Valid, p.Offset+p.Type.Size()) // the flag of an Optional follows its value
 	nulls := !keyless && keys.Min <= p.zero() && p.zero() <= keys.Max && keys.Has(p.zero()) == 1
-	return exec.Wanted{Offset: p.Offset, Restriction: exec.Restriction{Keys: keys, Nulls: nulls}}
+	return exec.Wanted{Offset: p.Offset, Keys: keys, Nulls: nulls}
 }

@@ -92,7 +92,7 @@ func RunInPool(t testing.TB, task *exec.Task, pool *budget.Pool, f func(*exec.Ta
 // runAsRoot calls f as the root of a stage, which is node 0. Another node makes the stage depend on the order of the records.
 func runAsRoot(task *exec.Task, f func(*exec.Task) error) error {
 	root := &exec.Operator{Running: new(atomic.Int64), Pull: func(task *exec.Task, _ exec.Source, _ exec.Stream) error { return f(task) }}
-	ordered := &exec.Operator{Node: plan.Node{ID: 1, Kind: plan.Narrow, Order: plan.UsesOrder}}
+	ordered := &exec.Operator{ID: 1, Kind: plan.Narrow, Order: plan.UsesOrder}
 	root.Kind = plan.Source
 	return exec.Program{root, ordered}.Run(task, &plan.Stage{Nodes: []int{0, 1}}, nil, nil)
 }

@@ -54,7 +54,7 @@ func (p *top) wants() []exec.Wanted {
 		p.offers = maxOffers
 	}
 	nullsLast := field.Descending && field.Optional
-	return []exec.Wanted{{Offset: field.Offset, Restriction: exec.Restriction{Cutoff: p.pushed.value.Load, Descending: field.Descending, Nulls: !nullsLast}}}
+	return []exec.Wanted{{Offset: field.Offset, Cutoff: p.pushed.value.Load, Descending: field.Descending, Nulls: !nullsLast}}
 }
 
 // claim reports whether the caller is the first to offer the records of a split.

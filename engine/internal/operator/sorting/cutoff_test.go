@@ -17,7 +17,7 @@ func TestSharedCutoff(t *testing.T) {
 		t.Fatal(err)
 	}
 	order, shared := topOf(3, wordOrder), new(exec.State)
-	order.Fields = []exec.OrderField{{KeyField: batch.KeyField{Type: reflect.TypeFor[string]()}}}
+	order.Fields = []exec.OrderField{{Type: reflect.TypeFor[string]()}}
 	for i, attempt := range []struct {
 		split         int
 		letters, want string

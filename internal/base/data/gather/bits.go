@@ -138,7 +138,7 @@ func (v *validity) new(dt arrow.DataType, children []arrow.ArrayData, buffers ..
 	return array.NewData(dt, v.rows, all, children, v.nulls, 0)
 }
 
-func (v *validity) reset() { *v = validity{bitmap: bitmap{bits: v.bits[:0]}} }
+func (v *validity) reset() { *v = validity{bits: v.bits[:0]} }
 
 // boolean is a Boolean column.
 type boolean struct {

@@ -100,7 +100,7 @@ func TestBytesUnderNulls(t *testing.T) {
 
 func hashRecords[T any](t *testing.T, records []T) (hashes []uint64, ok bool) {
 	t.Helper()
-	r, err := NewRecords([]Field{{KeyField: batch.KeyField{Type: reflect.TypeFor[T]()}}})
+	r, err := NewRecords([]Field{{Type: reflect.TypeFor[T]()}})
 	if err != nil {
 		t.Fatal(err)
 	}

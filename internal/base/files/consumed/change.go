@@ -134,7 +134,7 @@ func ChangeFor(encoded string, m manifest.Manifest) (*Change, error) {
 func (c *Change) Apply(w io.Writer, name, job string, old io.Reader, m manifest.Manifest) (*manifest.Consumed, error) {
 	sum := crc32.New(castagnoli)
 	out := bufio.NewWriterSize(io.MultiWriter(w, sum), 64<<10)
-	d := &manifest.Consumed{Format: c.formatAfter(m), Job: cmp.Or(c.job, job), Part: manifest.Part{Name: name}}
+	d := &manifest.Consumed{Format: c.formatAfter(m), Job: cmp.Or(c.job, job), Name: name}
 	write := func(e Entry) error {
 		d.Rows++
 		_, err := out.Write(append(out.AvailableBuffer(), e[:]...))

@@ -142,9 +142,8 @@ func FuzzDecode(f *testing.F) {
 		if c.Encode() != text {
 			t.Fatalf("%+v is encoded differently", c)
 		}
-		m := manifest.Manifest{Consumed: &manifest.Consumed{Format: format, Part: manifest.Part{
-			Name: manifest.ConsumedName, Rows: int64(len(list)/entryBytes - 1), Bytes: int64(len(list)), CRC32C: fmt.Sprintf("%08x", crc32.Checksum(list, castagnoli)),
-		}}}
+		m := manifest.Manifest{Consumed: &manifest.Consumed{Format: format,
+			Name: manifest.ConsumedName, Rows: int64(len(list)/entryBytes - 1), Bytes: int64(len(list)), CRC32C: fmt.Sprintf("%08x", crc32.Checksum(list, castagnoli))}}
 		var next bytes.Buffer
 		d, err := c.Apply(&next, manifest.ConsumedName, "job", bytes.NewReader(list), m)
 		if err != nil {

@@ -208,7 +208,7 @@ func (l *Listing) split(ctx context.Context, omits func(*listedSource, *listing.
 func splitTable(ctx context.Context, g *plan.Graph, n *plan.Node, files []plan.FileRange) ([]plan.Split, error) {
 	s := listing.Selection{Files: make([]listing.File, len(files)), Found: *n.Source.Found}
 	for i, f := range files {
-		s.Files[i] = listing.File{Info: provider.Info{Name: f.Path, Size: f.Size}, Version: f.Stamp, Detail: f.Detail}
+		s.Files[i] = listing.File{Name: f.Path, Size: f.Size, Version: f.Stamp, Detail: f.Detail}
 	}
 	s.Found.Bytes = 0
 	cut, found, err := s.Split(ctx, n.Source, g)

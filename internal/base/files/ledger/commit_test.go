@@ -13,10 +13,10 @@ import (
 
 func TestCommitAfterAnother(t *testing.T) {
 	full := func(name, args string) ledger.Entry {
-		return ledger.Entry{Kind: ledger.Full, Run: ledger.Run{Name: name, Args: args}}
+		return ledger.Entry{Kind: ledger.Full, Name: name, Args: args}
 	}
 	replace := func(submitted int64) ledger.Entry {
-		return ledger.Entry{Kind: ledger.Full, Replaces: true, Run: ledger.Run{Submitted: submitted}}
+		return ledger.Entry{Kind: ledger.Full, Replaces: true, Submitted: submitted}
 	}
 	for _, test := range []struct {
 		name            string

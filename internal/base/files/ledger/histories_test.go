@@ -184,7 +184,7 @@ func TestRestoreUndoesARename(t *testing.T) {
 
 func TestLoadWithoutItsInputs(t *testing.T) {
 	o := newOutput(t)
-	load := o.propose(ledger.Entry{Run: ledger.Run{Name: "load"}, Kind: ledger.Full})
+	load := o.propose(ledger.Entry{Name: "load", Kind: ledger.Full})
 	load.Inputs = ""
 	o.check(o.commit(load))
 	o.expect(stops, plain, a)

@@ -117,7 +117,7 @@ func (o *output) add(e ledger.Entry) {
 
 // load commits a named full load.
 func (o *output) load(files ...ledger.Input) {
-	o.add(ledger.Entry{Run: ledger.Run{Name: fmt.Sprint("load", o.commits)}, Kind: ledger.Full, Inputs: loaded(files)})
+	o.add(ledger.Entry{Name: fmt.Sprint("load", o.commits), Kind: ledger.Full, Inputs: loaded(files)})
 }
 
 func loaded(files []ledger.Input) (inputs []ledger.Input) {

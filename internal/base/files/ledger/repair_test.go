@@ -9,7 +9,7 @@ import (
 
 func TestLaterRuns(t *testing.T) {
 	entry := func(name string, kind Kind, number, submitted int64) *Entry {
-		return &Entry{Number: number, Run: Run{Job: "job", Name: name, Submitted: submitted}, Kind: kind, Rows: 1}
+		return &Entry{Number: number, Job: "job", Name: name, Submitted: submitted, Kind: kind, Rows: 1}
 	}
 	for _, test := range []struct {
 		kind  Kind

@@ -59,7 +59,7 @@ func TestRestoreAndReviveRuns(t *testing.T) {
 	o := newOutput(t)
 	advance := func(from, to string) {
 		advances := []plan.Advance{{Source: "queue", From: from, To: to}}
-		o.add(ledger.Entry{Kind: ledger.Incremental, Run: ledger.Run{Name: to}, Advances: advances})
+		o.add(ledger.Entry{Kind: ledger.Incremental, Name: to, Advances: advances})
 	}
 	expect := func(position string, commits ...string) {
 		t.Helper()
@@ -100,7 +100,7 @@ func TestSkipsFollowEntriesAndRestores(t *testing.T) {
 	expect(true)
 	o.load(a)
 	expect(true)
-	o.add(ledger.Entry{Kind: ledger.Incremental, Run: ledger.Run{Name: "sunday"}, Repair: plan.Redo})
+	o.add(ledger.Entry{Kind: ledger.Incremental, Name: "sunday", Repair: plan.Redo})
 	expect(false)
 	o.audit.Undone = []string{"c3"}
 	expect(true)
@@ -120,10 +120,10 @@ func TestTimeOfTheReplacer(t *testing.T) {
 				o.commits, v.Replacer, v.ReplacerSubmitted, want)
 		}
 	}
-	o.add(ledger.Entry{Kind: ledger.Full, Run: ledger.Run{Name: "tuesday", Submitted: 2}, Replaces: true})
-	o.add(ledger.Entry{Kind: ledger.Full, Run: ledger.Run{Name: "wednesday", Submitted: 3}})
+	o.add(ledger.Entry{Kind: ledger.Full, Name: "tuesday", Submitted: 2, Replaces: true})
+	o.add(ledger.Entry{Kind: ledger.Full, Name: "wednesday", Submitted: 3})
 	expect(2)
-	o.add(ledger.Entry{Kind: ledger.Full, Run: ledger.Run{Name: "monday", Submitted: 1}, Replaces: true})
+	o.add(ledger.Entry{Kind: ledger.Full, Name: "monday", Submitted: 1, Replaces: true})
 	expect(1)
 	o.audit.Undone = []string{"c3"}
 	expect(2)

@@ -44,7 +44,7 @@ func Browse(ctx context.Context, prefix, options, after string, most int) (found
 	}
 	for _, f := range files {
 		if f.Name > after && !strings.Contains(f.Name[len(prefix):], "/") {
-			found = append(found, provider.Object{Info: provider.Info{Name: f.Name, Size: f.Size}, Version: f.Version})
+			found = append(found, provider.Object{Name: f.Name, Size: f.Size, Version: f.Version})
 		}
 	}
 	slices.SortFunc(found, func(a, b provider.Object) int { return cmp.Compare(a.Name, b.Name) })

@@ -5,12 +5,11 @@ import (
 	"testing"
 
 	"fletch/internal/base/files/localfs"
-	"fletch/internal/base/files/provider"
 )
 
 // Outputs keep their lists for years, so the entry of a file never changes.
 func TestEntryOfFile(t *testing.T) {
-	f := File{Info: provider.Info{Name: "a", Size: 3}, target: "/in/a", stamp: localfs.Stamp{Inode: 7, Written: 1700000000, Nanos: 5, At: 9}}
+	f := File{Name: "a", Size: 3, target: "/in/a", stamp: localfs.Stamp{Inode: 7, Written: 1700000000, Nanos: 5, At: 9}}
 	if e := f.Entry(); hex.EncodeToString(e[:]) != "4d67c533e1d87291566cb6fdd96e6818" {
 		t.Errorf("the entry is %x", e)
 	}

@@ -49,7 +49,7 @@ func localFile(path string, info fs.FileInfo, target string, linked bool) File {
 	}
 	s := localfs.StampOf(info)
 	s.At = time.Now().Add(-20 * time.Millisecond).Unix() // the times of files lag by up to a tick of the kernel
-	return File{Info: provider.Info{Name: path, Size: info.Size()}, stamp: s, target: target, linked: linked}
+	return File{Name: path, Size: info.Size(), stamp: s, target: target, linked: linked}
 }
 
 // listing holds the files that a pattern names.
@@ -104,7 +104,7 @@ func listDisk(ctx context.Context, pattern string, conditions []where.Condition,
 	if err := checkPartitionSpelling(path); err != nil {
 		return listing{}, err
 	}
-	w := walk{listing: listing{base: path}, ctx: ctx, where: conditions, filter: filter}
+	w := walk{base: path, ctx: ctx, where: conditions, filter: filter}
 	switch info, err := localfs.StatCurrent(path); {
 	case err == nil && info.IsDir():
 	case err == nil:

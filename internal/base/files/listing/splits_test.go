@@ -189,7 +189,7 @@ func TestSplitsCancelled(t *testing.T) {
 
 // plainFile is a file that was inspected, unless its name says that it is compressed.
 func plainFile(name string, size int64) File {
-	return File{Info: provider.Info{Name: name, Size: size}, plain: !content.NamedCompressed(name)}
+	return File{Name: name, Size: size, plain: !content.NamedCompressed(name)}
 }
 
 func cutTo(files []File, limit int) ([]plan.Split, error) {

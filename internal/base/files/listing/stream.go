@@ -16,7 +16,6 @@ import (
 
 	"fletch/internal/base/files/consumed"
 	"fletch/internal/base/files/localfs"
-	"fletch/internal/base/files/provider"
 	"fletch/internal/base/sys/vfs"
 )
 
@@ -67,7 +66,7 @@ func (w *walk) dropConsumed(dir vfs.File, d directory, entries []fs.DirEntry) []
 				if err != nil { // entry reports it
 					continue
 				}
-				f := File{Info: provider.Info{Size: size}, target: target + name, stamp: localfs.StampAt(modified)}
+				f := File{Size: size, target: target + name, stamp: localfs.StampAt(modified)}
 				queries[i] = consumed.Query{Entry: f.Entry(), Index: i}
 			}
 		})

@@ -56,7 +56,7 @@ func (diskTree) List(ctx context.Context, prefix string, enough int) (files []ta
 }
 
 func (diskTree) Walk(ctx context.Context, dir string, enough int) (files []tablecheck.File, more bool, err error) {
-	w := walk{listing: listing{base: dir}, ctx: ctx, limit: enough}
+	w := walk{base: dir, ctx: ctx, limit: enough}
 	if err := w.run(); err != nil {
 		return nil, errors.Is(err, errEnough), ListError(err)
 	}

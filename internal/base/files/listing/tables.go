@@ -85,7 +85,7 @@ func (t *tables) checkEarly(ctx context.Context, p provider.Provider, pattern st
 	ctx, cancel := context.WithCancel(ctx)
 	var check sync.WaitGroup
 	check.Go(func() {
-		t.checkProvided(ctx, p, pattern, &listing{files: []File{{Info: provider.Info{Name: name}}}}) //nolint:errcheck // the check of the listed files decides
+		t.checkProvided(ctx, p, pattern, &listing{files: []File{{Name: name}}}) //nolint:errcheck // the check of the listed files decides
 	})
 	return func() {
 		cancel()

@@ -41,8 +41,8 @@ func (m Manifest) CheckColumns(loc plan.Location, sizes Sizes) error {
 func kindsOf(members []string) map[string]string {
 	kinds := map[string]string{}
 	for _, member := range members {
-		if i := strings.LastIndexByte(member, ':'); i >= 0 {
-			kinds[member[:i]] = member[i+1:]
+		if name, kind, ok := strings.CutLast(member, ":"); ok {
+			kinds[name] = kind
 		}
 	}
 	return kinds

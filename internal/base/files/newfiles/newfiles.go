@@ -217,7 +217,7 @@ func Choose(facts Facts, request Request) (Result, error) {
 }
 
 func newChooser(facts Facts, request Request) *chooser {
-	c := &chooser{Facts: facts, Request: request, Result: Result{Recorded: map[int]ledger.Input{}}}
+	c := &chooser{Facts: facts, Request: request, Recorded: map[int]ledger.Input{}}
 	c.copied, c.byName, c.gone = looksCopied(c.Files), facts.byName(), facts.gone()
 	for _, o := range c.Outputs {
 		c.claimed, c.partial = append(c.claimed, map[string]bool{}), c.partial || o.Done

@@ -30,7 +30,7 @@ var (
 
 // factsOf returns facts with one file, and an output for each piece of evidence.
 func factsOf(evidence ...ledger.Evidence) Facts {
-	f := Facts{Roots: []string{"/in/"}, Files: []File{{Input: ledger.Input{Name: "/in/a"}, Evidence: evidence}}}
+	f := Facts{Roots: []string{"/in/"}, Files: []File{{Name: "/in/a", Evidence: evidence}}}
 	for i := range evidence {
 		f.Outputs = append(f.Outputs, Output{View: &ledger.View{Name: fmt.Sprint("out", i)}, Extends: true})
 	}

@@ -64,7 +64,7 @@ func (s *store) Browse(ctx context.Context, pattern, prefix, after string, enoug
 			return nil, false, err
 		}
 		for _, o := range page.Objects {
-			found = append(found, provider.Object{Info: provider.Info{Name: n.with(o.Key).String(), Size: o.Size}, Version: fileref.Stamp(n.options, o.Version)})
+			found = append(found, provider.Object{Name: n.with(o.Key).String(), Size: o.Size, Version: fileref.Stamp(n.options, o.Version)})
 		}
 		if page.Next == "" || len(found) >= enough || c.Limits().Unordered {
 			return found, page.Next != "", nil

@@ -107,7 +107,7 @@ func newListing(c Client, n name, skip func(string) bool) *listing {
 
 // found returns an object as Find does.
 func (l *listing) found(o Object) provider.Object {
-	return provider.Object{Info: provider.Info{Name: l.name.with(o.Key).String(), Size: o.Size}, Version: fileref.Stamp(l.name.options, o.Version)}
+	return provider.Object{Name: l.name.with(o.Key).String(), Size: o.Size, Version: fileref.Stamp(l.name.options, o.Version)}
 }
 
 // fixed is what all keys begin with that the name can mean.

@@ -38,7 +38,7 @@ func (r reserved) expires() bool { return r.Term > 0 && !r.Pinned }
 // Previous is read before the write. If another job publishes in between, a job that replaces fails at its commit, and removes nothing of it.
 func (o *output) Reserve(shared bool) error {
 	ctx := context.Background()
-	mine := reserved{Reservation: manifest.Reservation{Job: o.jobID, Mode: o.loc.Mode}, Term: o.loc.Lease}
+	mine := reserved{Job: o.jobID, Mode: o.loc.Mode, Term: o.loc.Lease}
 	if !shared {
 		mine.Process = lease.ThisProcess()
 		o.sole.Store(true)

@@ -41,19 +41,19 @@ func checkSecrets(what, name string) error {
 // checkOptions refuses secrets in what may be the options after an object's name. A question mark may also belong to the name, so only unambiguous
 // secrets are rejected.
 func checkOptions(what, name string) error {
-	i := strings.LastIndexByte(name, '?')
-	if i < 0 {
+	object, options, ok := strings.CutLast(name, "?")
+	if !ok {
 		return nil
 	}
-	for option := range strings.SplitSeq(name[i+1:], "&") {
+	for option := range strings.SplitSeq(options, "&") {
 		option, value, _ := strings.Cut(strings.ToLower(option), "=")
 		if option == "endpoint" && (strings.Contains(value, "@") || strings.Contains(value, "%40")) {
 			return fault.Permanentf("%s %s: the endpoint contains a user or a password, and names are stored with the job and shown to others: give it without, "+
-				"and put the credentials where the store's own tools find them", what, name[:i])
+				"and put the credentials where the store's own tools find them", what, object)
 		}
 		if option == "sig" || strings.HasSuffix(option, "-signature") {
 			return fault.Permanentf("%s %s: the parameter %s grants access to everyone who sees it, and names are stored with the job and shown to others: "+
-				"leave out everything from the question mark on, and put the credentials where the store's own tools find them", what, name[:i], option)
+				"leave out everything from the question mark on, and put the credentials where the store's own tools find them", what, object, option)
 		}
 	}
 	return nil

@@ -30,8 +30,8 @@ type Run struct {
 func (r Run) Location(t *testing.T, output string) plan.Location {
 	t.Helper()
 	p := ledger.Proposal{
-		Entry: ledger.Entry{Commit: r.Job, Run: ledger.Run{Job: "words", Name: r.Name}, Kind: ledger.Full},
-		Seen:  int64(len(manifestOf(t, output).Commits)),
+		Commit: r.Job, Job: "words", Name: r.Name, Kind: ledger.Full,
+		Seen: int64(len(manifestOf(t, output).Commits)),
 	}
 	if r.Redoes != "" {
 		p.Repair, p.Redoes = plan.Redo, []string{r.Redoes}

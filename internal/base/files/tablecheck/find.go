@@ -100,7 +100,7 @@ func (c *Checker) probes(in *Input) map[probe]bool {
 	}
 	probes, visited := map[probe]bool{}, map[visit]bool{}
 	for _, file := range in.Files {
-		v := visit{kind: kindOf(in, file.Name), place: place{partitions: true}}
+		v := visit{kind: kindOf(in, file.Name), partitions: true}
 		for v.dir = range above(file.Name) {
 			v.bucket = strings.Count(v.dir, "/") == 3 && strings.Contains(v.dir, "://")
 			if visited[v] {

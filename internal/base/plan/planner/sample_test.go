@@ -181,7 +181,7 @@ func checkPieces(t *rapid.T, s *plan.Split, pieces []plan.FileRange) {
 
 func sampleTasks(t *testing.T, splits []plan.Split) []plan.Task {
 	t.Helper()
-	s := &plan.Spec{Stage: plan.Stage{Sampled: true}, Rule: plan.TaskRule{Kind: plan.SampledSplits, Sampling: rules.Sampling}}
+	s := &plan.Spec{Sampled: true, Rule: plan.TaskRule{Kind: plan.SampledSplits, Sampling: rules.Sampling}}
 	tasks, err := (&plan.Division{Shares: splitShares(&s.Rule, splits)}).Tasks(s, splits)
 	if err != nil {
 		t.Fatal(err)

@@ -67,7 +67,7 @@ func function(column string, values []any) (Tree, error) {
 	if len(values) == 1 {
 		f := reflect.ValueOf(values[0])
 		if f.Kind() == reflect.Func && !f.IsNil() && f.Type().NumIn() == 1 && f.Type().NumOut() == 1 && f.Type().Out(0).Kind() == reflect.Bool {
-			return Tree{Condition: Condition{Column: column, Is: If}, Func: f}, nil
+			return Tree{Column: column, Is: If, Func: f}, nil
 		}
 	}
 	return Tree{}, fmt.Errorf("the condition on column %q: if takes one function of the column's value, such as a func(string) bool", column)

@@ -7,6 +7,7 @@
 package kerneltest
 
 import (
+	"context"
 	"fmt"
 	"os/exec"
 	"sync"
@@ -18,7 +19,8 @@ import (
 // probeNamespaces returns an error unless this user may create a user namespace and mount file systems in it.
 // The probe mounts something, because Ubuntu grants the namespace but no capabilities in it.
 var probeNamespaces = sync.OnceValue(func() error {
-	probe := exec.Command("unshare", "--map-root-user", "--mount", "--pid", "--fork", "mount", "-t", "tmpfs", "none", "/tmp")
+	probe := exec.CommandContext(context.Background(),
+		"unshare", "--map-root-user", "--mount", "--pid", "--fork", "mount", "-t", "tmpfs", "none", "/tmp")
 	if out, err := probe.CombinedOutput(); err != nil {
 		return fmt.Errorf("this test needs user namespaces; see docs/internals/testing.md#kernel-features: %w: %s", err, out)
 	}

@@ -59,7 +59,7 @@ func (d *decider) unrecordedGaps() (gaps []runs.Gap) {
 				continue
 			}
 			gaps = append(gaps, runs.Gap{
-				Identity:  runs.Identity{Name: id},
+				Name:      id,
 				Abandoned: skips[id],
 				Output:    runs.Output{Key: runs.Key(d.graph, n), State: runs.Lost},
 			})

@@ -19,7 +19,7 @@ func replaced(w *world)  { w.Ledgers[0].Replaced = true }
 func foreign(w *world)   { w.Ledgers[0].Foreign = true }
 
 func restored(w *world) {
-	w.Ledgers[0].Restored = []*ledger.Entry{{Run: ledger.Run{Job: "job", Name: "sunday"}}}
+	w.Ledgers[0].Restored = []*ledger.Entry{{Job: "job", Name: "sunday"}}
 }
 
 // writtenAt gives the first output another run of the job.

@@ -104,7 +104,7 @@ func (t *Target) newChooser(l Listing) *chooser {
 	c := &chooser{
 		Target:   t,
 		Listing:  l,
-		Choice:   Choice{Recorded: map[string]ledger.Input{}, Omitted: map[string]bool{}},
+		Recorded: map[string]ledger.Input{}, Omitted: map[string]bool{},
 		readings: map[*Output]*ledger.Readings{},
 		listed:   map[string]ledger.Input{},
 		loaded:   map[string]bool{},

@@ -51,7 +51,7 @@ func list(t *testing.T, dir, job string) *try {
 	for i, path := range []string{"/a", "/b"} {
 		g.Nodes = append(g.Nodes, plan.Node{ID: i, Kind: plan.Sink, Sink: &plan.Location{Path: path, Mode: plan.Append}})
 	}
-	j := &try{Record: Record{Store: folder, Graph: g, Job: job}, t: t}
+	j := &try{Store: folder, Graph: g, Job: job, t: t}
 	snapshot, err := j.Read(t.Context())
 	must(t, err)
 	j.Try = Try{Run: Identity{Name: "monday", Submitted: 1}, Dead: snapshot.Dead}
@@ -122,7 +122,7 @@ func TestWhatALaterTryRemoves(t *testing.T) {
 func TestOnlySoManyFailedRuns(t *testing.T) {
 	c := content{Runs: []*Run{{Outputs: []Output{{State: Decided}}}, {Outputs: []Output{{State: Begun}}}}}
 	for i := range maxRuns + 5 {
-		c.Runs = append(c.Runs, &Run{Identity: Identity{Name: fmt.Sprint(i)}})
+		c.Runs = append(c.Runs, &Run{Name: fmt.Sprint(i)})
 	}
 	if c.forget(nil); len(c.Runs) != maxRuns+2 || !c.Runs[0].Has(Decided) || c.Runs[2].Name != "5" {
 		t.Errorf("%d runs are left, the third is %q", len(c.Runs), c.Runs[2].Name)
@@ -188,7 +188,7 @@ func TestDamagedRecord(t *testing.T) {
 
 func FuzzRecord(f *testing.F) {
 	text, err := json.Marshal(content{Format: format, Runs: []*Run{{
-		Identity: Identity{Name: "monday"}, Holder: &holder{Job: "old"}, Files: Files{"x": {Names: []byte("123")}}, Outputs: []Output{{ID: "old-0", State: Lost}},
+		Name: "monday", Holder: &holder{Job: "old"}, Files: Files{"x": {Names: []byte("123")}}, Outputs: []Output{{ID: "old-0", State: Lost}},
 	}}})
 	if err != nil {
 		f.Fatal(err)

@@ -47,7 +47,7 @@ func (j *Job) Abandon(ctx context.Context, confirm func(question string) bool) (
 	if j.Graph.Run.ID == "" {
 		return j.abandonUnknown(ctx, confirm)
 	}
-	a := &abandoner{run: run{Job: j.reader(j.Graph.Run.ID)}}
+	a := &abandoner{Job: j.reader(j.Graph.Run.ID)}
 	a.result = report.Abandoned{RunID: j.Graph.Run.ID, Outputs: []report.AbandonedOutput{}}
 	snapshot, err := a.watch(ctx)
 	if err != nil {

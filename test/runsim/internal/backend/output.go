@@ -43,7 +43,7 @@ func (t Tree) AllRows() (rows []oracle.Stored) {
 		case path.Ext(name) == ".parquet" && !strings.Contains(name, "/_delta_log/"):
 			records, _ := decodeParquet(f.Content) //nolint:errcheck // likewise
 			for _, r := range records {
-				rows = append(rows, oracle.Stored{Row: oracle.Row{Note: r.Note}})
+				rows = append(rows, oracle.Stored{Note: r.Note})
 			}
 		}
 	}

@@ -15,7 +15,7 @@ type nights struct {
 
 func newNights(t *testing.T) *nights {
 	n := &nights{Model: New()}
-	n.Set("in", []Stored{{Row: Row{ID: 1}, File: "a"}, {Row: Row{ID: 2}, File: "a"}, {Row: Row{ID: 3}, File: "b"}})
+	n.Set("in", []Stored{{ID: 1, File: "a"}, {ID: 2, File: "a"}, {ID: 3, File: "b"}})
 	n.first, n.second = compute(n.start("first", ""), 1, 1, 2), compute(n.start("second", ""), 2, 3)
 	if n.commit(n.first) != nil || n.commit(n.first, n.second) != nil {
 		t.Fatal("ordinary runs break a rule")

@@ -93,7 +93,7 @@ func TestGapWhoseCommitHasHappened(t *testing.T) {
 	f := factsOf(t, nil, ledger.Entry{Commit: "mon"})
 	for commit, want := range map[string]report.RunState{"mon": report.RunSucceeded, "other": report.RunAbandoned} {
 		inDoubt := runs.Output{Key: runs.SinkKeys(f.Graph)[0], ID: commit, State: runs.Committing}
-		f.Gaps = []runs.Gap{{Identity: runs.Identity{Name: "mon"}, Output: inDoubt}}
+		f.Gaps = []runs.Gap{{Name: "mon", Output: inDoubt}}
 		if have := Runs(f, false)[0].State; have != want {
 			t.Errorf("with a gap for the commit %s, the run is %s", commit, have)
 		}
@@ -104,7 +104,7 @@ func TestAdviceForSkippedRunThatNoOutputHas(t *testing.T) {
 	f := factsOf(t, nil, ledger.Entry{Commit: "tue", Skips: ledger.Skips{"mon": 1}})
 	f.Graph.Nodes = append(f.Graph.Nodes, plan.Node{Source: &plan.Input{OnlyNew: true}})
 	lost := runs.Output{Key: runs.SinkKeys(f.Graph)[0], ID: "other", State: runs.Lost}
-	f.Gaps = []runs.Gap{{Identity: runs.Identity{Name: "mon"}, Output: lost}}
+	f.Gaps = []runs.Gap{{Name: "mon", Output: lost}}
 	if first := Runs(f, false)[0]; first.RunID != "mon" || !strings.Contains(strings.Join(first.Notes, " "), "--rebuild") {
 		t.Errorf("the first run is %+v", first)
 	}
@@ -127,7 +127,7 @@ func TestAdviceForGaps(t *testing.T) {
 		f := factsOf(t, nil, ledger.Entry{Commit: "mon", Rows: 1}, ledger.Entry{Commit: "next", Kind: c.next})
 		f.Graph.Nodes = append(f.Graph.Nodes, plan.Node{Source: &plan.Input{OnlyNew: c.onlyNew}})
 		lost := runs.Output{Key: runs.SinkKeys(f.Graph)[0], ID: "other", State: runs.Lost}
-		f.Gaps = []runs.Gap{{Identity: runs.Identity{Name: "mon"}, Repair: c.abandoned, Output: lost}}
+		f.Gaps = []runs.Gap{{Name: "mon", Repair: c.abandoned, Output: lost}}
 		if notes := Runs(f, false)[0].Notes; len(notes) != 1 || !strings.Contains(notes[0], c.want) {
 			t.Errorf("%+v: the notes are %q", c, notes)
 		}
