@@ -39,11 +39,9 @@ func IcebergOnDisk(t testing.TB, warehouse string) string {
 
 func startCatalog(t testing.TB, warehouse string) *Catalog {
 	t.Helper()
-	dir := install(t, icebergFiles, "iceberg",
-		"mvn --batch-mode --quiet org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies -DoutputDirectory=jars",
-		"javac --release 17 -cp jars/* Catalog.java",
-		"python3 -m venv python",
-		"python/bin/python -m pip install --quiet --no-compile --disable-pip-version-check -r requirements.txt")
+	dir := install(t, icebergFiles, "iceberg", append(pythonCommands(t),
+		"mvn --batch-mode --quiet org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies -DoutputDirectory=jars",
+		"javac --release 25 -cp jars/* Catalog.java")...)
 	c := &Catalog{URL: &url.URL{Scheme: "http", Host: loopback.Address()}, python: filepath.Join(dir, "python", "bin", "python")}
 	//nolint:noctx // it ends with the test
 	start(t, exec.Command("java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp", dir+":"+dir+"/jars/*",

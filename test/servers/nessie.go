@@ -17,7 +17,7 @@ func Nessie(t testing.TB, store S3Server) string {
 	t.Helper()
 	dir := install(t, nessieFiles, "nessie",
 		"micromamba create --quiet --yes --prefix ./env --channel conda-forge openjdk=21",
-		"mvn --batch-mode --quiet org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy -DoutputDirectory=. "+
+		"mvn --batch-mode --quiet org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy -DoutputDirectory=. "+
 			"-Dmdep.stripVersion -Dartifact=org.projectnessie.nessie:nessie-quarkus:0.99.0:jar:runner")
 	host, _, _ := strings.Cut(loopback.Address(), ":") // no other process has this host
 	address := host + ":19120"

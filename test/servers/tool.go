@@ -13,13 +13,17 @@ import (
 // tool returns a server's program, of the version that tools/NAME/go.mod pins. Go compiles it once, which takes minutes, and keeps it in its cache.
 func tool(t testing.TB, name string) string {
 	t.Helper()
-	// Modules that replace this one may start the server, too.
-	root := output(t, "go", "list", "-m", "-f", "{{.Dir}}", "fletch")
-	path, err := gobuild.Tool(filepath.Join(root, "tools", name, "go.mod"), name)
+	path, err := gobuild.Tool(filepath.Join(repository(t), "tools", name, "go.mod"), name)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return path
+}
+
+// repository returns the root of Fletch's module. Modules that replace it may start servers, too.
+func repository(t testing.TB) string {
+	t.Helper()
+	return output(t, "go", "list", "-m", "-f", "{{.Dir}}", "fletch")
 }
 
 // output returns what a command prints, without what it says about its work, such as downloads.
