@@ -1,4 +1,4 @@
-# Needs Go, gcc, make and git; bench also needs python3. Every other tool is built from the versions that tools/go.mod pins.
+# Needs Go, gcc, make and git; bench also needs the Python of .python-version. Every other tool is built from the versions that tools/go.mod pins.
 
 SHELL := bash
 .SHELLFLAGS := -euo pipefail -c

@@ -16,6 +16,9 @@ import (
 	"fletch/internal/base/sys/flock"
 )
 
+// program is the Python that .python-version names: the latest for which all packages have builds.
+const program = "python3.14"
+
 //go:embed requirements.txt
 var requirements []byte
 
@@ -26,8 +29,8 @@ var rivalRequirements []byte
 var tableRequirements []byte
 
 // Install makes a Python environment with the required packages in a directory, and returns its interpreter. If the
-// directory has one with the same requirements, Install keeps it. Processes that install the same environment wait for
-// each other.
+// directory has one with the same Python and requirements, Install keeps it. Processes that install the same environment
+// wait for each other.
 func Install(ctx context.Context, dir string) (interpreter string, err error) {
 	return install(ctx, dir, requirements)
 }
@@ -63,6 +66,7 @@ func install(ctx context.Context, dir string, requirements []byte) (interpreter 
 	if err := flock.Wait(ctx, lock); err != nil {
 		return "", err
 	}
+	requirements = fmt.Appendf(nil, "# %s\n%s", program, requirements) // another Python needs a new environment, too
 	interpreter = filepath.Join(dir, "bin", "python")
 	installed := filepath.Join(dir, "installed.txt") // the requirements, when all are met
 	switch content, err := os.ReadFile(installed); {
@@ -74,8 +78,8 @@ func install(ctx context.Context, dir string, requirements []byte) (interpreter 
 	if err := os.RemoveAll(dir); err != nil {
 		return "", err
 	}
-	if err := run(ctx, "python3", "-m", "venv", dir); err != nil {
-		return "", fmt.Errorf("install Python 3.11 or later with its module venv, such as Debian's package python3-venv: %w", err)
+	if err := run(ctx, program, "-m", "venv", dir); err != nil {
+		return "", fmt.Errorf("put %s, with its module venv, in PATH: %w", program, err)
 	}
 	required := filepath.Join(dir, "requirements.txt")
 	if err := os.WriteFile(required, requirements, 0o600); err != nil {
@@ -88,8 +92,8 @@ func install(ctx context.Context, dir string, requirements []byte) (interpreter 
 }
 
 // run runs a program. Its error contains the program's output.
-func run(ctx context.Context, program string, args ...string) error {
-	cmd := exec.CommandContext(ctx, program, args...)
+func run(ctx context.Context, name string, args ...string) error {
+	cmd := exec.CommandContext(ctx, name, args...)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("%s: %w\n%s", cmd, err, out)
 	}

@@ -7,18 +7,18 @@ import (
 	"testing"
 )
 
-// fakePython stands for python3 -m venv. The interpreter that it makes records its arguments, and fails if $FAIL is set.
+// fakePython stands for python -m venv. The interpreter that it makes records its arguments, and fails if $FAIL is set.
 const fakePython = `#!/bin/sh
 mkdir -p "$3/bin"
 printf '#!/bin/sh\necho "$*" >> "$LOG"\nexit $FAIL' > "$3/bin/python"
 chmod +x "$3/bin/python"
 `
 
-// fake puts a fake python3 in front of the others. It returns a function that counts the installations so far.
+// fake puts a fake Python in front of the others. It returns a function that counts the installations so far.
 func fake(t *testing.T) (installations func() int) {
 	t.Helper()
 	bin, log := t.TempDir(), filepath.Join(t.TempDir(), "log")
-	if err := os.WriteFile(filepath.Join(bin, "python3"), []byte(fakePython), 0o700); err != nil { //nolint:gosec // a program
+	if err := os.WriteFile(filepath.Join(bin, program), []byte(fakePython), 0o700); err != nil { //nolint:gosec // a program
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
@@ -44,10 +44,19 @@ func TestEnvironmentIsKeptUntilTheRequirementsChange(t *testing.T) {
 	}
 	install(1)
 	install(1)
-	if err := os.WriteFile(filepath.Join(dir, "installed.txt"), []byte("polars==0.1\n"), 0o600); err != nil {
-		t.Fatal(err)
+	for i, installed := range []string{"# " + program + "\npolars==0.1\n", "# python3.0\n" + string(requirements), string(requirements)} {
+		if err := os.WriteFile(filepath.Join(dir, "installed.txt"), []byte(installed), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		install(2 + i)
 	}
-	install(2)
+}
+
+func TestProgramIsTheProjectsPython(t *testing.T) {
+	version, err := os.ReadFile("../../.python-version")
+	if err != nil || program != "python"+strings.TrimSpace(string(version)) {
+		t.Errorf("the program is %s, and .python-version has %q: %v", program, version, err)
+	}
 }
 
 func TestFailedInstallationIsRepeated(t *testing.T) {
@@ -65,7 +74,7 @@ func TestFailedInstallationIsRepeated(t *testing.T) {
 
 func TestMissingPythonIsNamed(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
-	if _, err := Install(t.Context(), filepath.Join(t.TempDir(), "python")); err == nil || !strings.Contains(err.Error(), "python3-venv") {
+	if _, err := Install(t.Context(), filepath.Join(t.TempDir(), "python")); err == nil || !strings.Contains(err.Error(), "put "+program) {
 		t.Errorf("error %v", err)
 	}
 }

@@ -82,4 +82,4 @@ directory.mkdir(parents=True, exist_ok=True)
 db = duckdb.connect(config={"autoinstall_known_extensions": False, "threads": 1})
 db.execute(DEFINITIONS)
 for table, query in TABLES.items():
-    pyarrow.parquet.write_table(db.execute(query).to_arrow_table(), directory / f"{table}.parquet")
+    pyarrow.parquet.write_table(db.sql(query).to_arrow_table(), directory / f"{table}.parquet")

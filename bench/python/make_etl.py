@@ -202,7 +202,7 @@ def write(name):
     if path.suffix in TEXT_FORMATS:
         db.execute(f"copy ({FILES[name]}) to ? ({TEXT_FORMATS[path.suffix]})", [str(path)])
         return
-    batches = db.execute(FILES[name]).to_arrow_reader(ROW_GROUP)
+    batches = db.sql(FILES[name]).to_arrow_reader(ROW_GROUP)
     with pyarrow.parquet.ParquetWriter(path, batches.schema) as writer:
         for batch in batches:
             writer.write_batch(batch)

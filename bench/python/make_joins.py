@@ -177,7 +177,7 @@ def write(table, query):
     # One thread for each table keeps the order of its rows.
     db = duckdb.connect(config={"autoinstall_known_extensions": False, "threads": 1})
     db.execute(DEFINITIONS)
-    pyarrow.parquet.write_table(db.execute(query).to_arrow_table(), directory / f"{table}.parquet")
+    pyarrow.parquet.write_table(db.sql(query).to_arrow_table(), directory / f"{table}.parquet")
 
 
 directory.mkdir(parents=True, exist_ok=True)

@@ -36,7 +36,7 @@ func findJava() error {
 		java = filepath.Join(home, "bin", java)
 	}
 	if _, err := exec.LookPath(java); err != nil {
-		return fmt.Errorf("install Java 17 or later for Spark, such as Debian's package default-jre-headless, or set JAVA_HOME: %w", err)
+		return fmt.Errorf("install Java 25 for Spark, or set JAVA_HOME: %w", err)
 	}
 	return nil
 }
