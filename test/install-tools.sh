@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Installs the programs that make test-integration needs and this machine lacks. The tests themselves install Azurite, an Iceberg catalog
 # and the Python packages, in pinned versions. With the argument postgres, kubernetes, stores, spark or qemu, it installs only what those tests need.
+# It only checks for Python, Java, Maven and Node.js, whose packages in Debian are too old.
 set -euo pipefail
 
 missing=()
@@ -10,27 +11,18 @@ if [[ ${1:-} == kubernetes ]]; then
 	done
 	command -v ip >/dev/null || missing+=(iproute2)
 	[[ -d /usr/lib/cni ]] || missing+=(containernetworking-plugins)
-elif [[ ${1:-} == stores ]]; then
-	command -v micromamba >/dev/null || { echo 'install micromamba, which fetches the servers from conda-forge' >&2; exit 1; }
-	command -v mvn >/dev/null || missing+=(maven)
+elif [[ ${1:-} == stores || ${1:-} == spark ]]; then
+	command -v micromamba >/dev/null || { echo 'install micromamba, which fetches servers and their runtimes from conda-forge' >&2; exit 1; }
 elif [[ ${1:-} == qemu ]]; then
 	command -v qemu-aarch64-static >/dev/null || missing+=(qemu-user-static)
-elif [[ ${1:-} == spark ]]; then
-	command -v javac >/dev/null || missing+=(default-jdk-headless)
-	command -v mvn >/dev/null || missing+=(maven)
-	python3 -c 'import ensurepip, venv' 2>/dev/null || missing+=(python3-venv)
 else
 	compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || command -v initdb >/dev/null || missing+=(postgresql)
 fi
 if (($# == 0)); then
 	[[ -d /usr/share/zoneinfo ]] || missing+=(tzdata)
 	command -v chromium >/dev/null || missing+=(chromium)
-	command -v node >/dev/null || missing+=(nodejs)
-	command -v npm >/dev/null || missing+=(npm)
-	command -v javac >/dev/null || missing+=(default-jdk-headless)
-	command -v mvn >/dev/null || missing+=(maven)
 	command -v g++ >/dev/null || missing+=(g++) # DuckDB links libstdc++
-	python3 -c 'import ensurepip, venv' 2>/dev/null || missing+=(python3-venv)
+	command -v python3 >/dev/null || missing+=(python3) # for examples/pipe
 fi
 
 if ((${#missing[@]} > 0)); then
@@ -45,9 +37,25 @@ if ((${#missing[@]} > 0)); then
 	"${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends "${missing[@]}"
 fi
 
-(($# == 0)) || exit 0
-
 # Installing another version beside the system's is the user's decision.
-python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' || { echo 'put Python 3.11 or later first in PATH' >&2; exit 1; }
-javac --release 17 --version >/dev/null 2>&1 || { echo 'put a JDK 17 or later first in PATH' >&2; exit 1; }
-node -e 'process.exit(+(parseInt(process.versions.node) < 18))' || { echo 'put Node.js 18 or later first in PATH' >&2; exit 1; }
+status=0
+lacks() {
+	echo "put $1 first in PATH" >&2
+	status=1
+}
+# Succeeds if the first number that a command prints is a version or a later one: at_least VERSION COMMAND...
+at_least() {
+	[[ $("${@:2}" 2>/dev/null) =~ [0-9]+(\.[0-9]+)* ]] && printf '%s\n' "$1" "${BASH_REMATCH[0]}" | sort --version-sort --check=quiet
+}
+if [[ ${1:-} =~ ^(|stores|spark)$ ]]; then
+	at_least 3.10 mvn --batch-mode --version || lacks 'Maven 3.10 or later'
+fi
+if [[ ${1:-} =~ ^(|spark)$ ]]; then
+	python=python$(<"$(dirname "$0")/../.python-version")
+	"$python" -c 'import ensurepip, venv' 2>/dev/null || lacks "$python, with its module venv,"
+	{ at_least 25 javac --version && at_least 25 java --version; } || lacks 'a JDK 25 or later'
+fi
+if (($# == 0)); then
+	{ at_least 26 node --version && command -v npm >/dev/null; } || lacks 'Node.js 26 or later, with npm,'
+fi
+exit $status
