@@ -92,7 +92,7 @@ class Engines:
     def last_parameters(self, directory, *names):
         """Returns some parameters of a Delta Lake table's last commit, as Spark and delta-rs show them."""
         in_spark = self.spark.sql(f"describe history delta.`{directory}` limit 1").first()
-        in_delta_rs = deltalake.DeltaTable(directory).history(1)[0]
+        [in_delta_rs] = deltalake.DeltaTable(directory).history(1)
         return [[commit["operationParameters"][name] for name in names] for commit in (in_spark, in_delta_rs)]
 
     def maintain_with_pyiceberg(self, name):
