@@ -90,26 +90,44 @@ func (s *successor) writeList(ctx context.Context, list []*manifest) (string, er
 	return location, err
 }
 
-// writeAvro encodes with the schema by which the file would be read. That has the same binary form as the one in its header.
+// writeAvro writes a file into the directory of the metadata, and returns its location and size.
 func writeAvro[T any](ctx context.Context, s *successor, suffix string, schemas *avroSchemas[T], text string, records []*T, meta map[string][]byte) (string, int64, error) {
 	schema, err := schemas.of([]byte(text))
 	if err != nil {
 		return "", 0, err
 	}
-	var out bytes.Buffer
 	meta["format-version"] = []byte("2")
-	w, err := ocf.NewWriter(&out, schema.Schema, ocf.WithSchema(text), ocf.WithMetadata(meta), ocf.WithCodec(ocf.DeflateCodec(flate.BestSpeed)))
-	for i := 0; i < len(records) && err == nil; i++ {
-		err = w.Encode(records[i])
-	}
-	if err == nil {
-		err = w.Close()
-	}
+	file, err := encodeAvro(text, schema, records, meta)
 	if err != nil {
 		return "", 0, table.Errorf("encode a manifest: %w", err)
 	}
 	name := s.commit.Prefix() + suffix + ".avro"
-	return s.definition.MetadataDir + "/" + name, int64(out.Len()), s.dir.Put(ctx, name, out.Bytes())
+	return s.definition.MetadataDir + "/" + name, int64(len(file)), s.dir.Put(ctx, name, file)
+}
+
+// encodeAvro returns a file whose header has the text of a schema. It encodes the records with the schema by which the
+// file would be read, which has other names but the same binary form.
+func encodeAvro[T any](text string, schema avroSchema, records []*T, meta map[string][]byte) ([]byte, error) {
+	header, err := avro.Parse(text)
+	if err != nil {
+		return nil, err
+	}
+	var out bytes.Buffer
+	w, err := ocf.NewWriter(&out, header, ocf.WithMetadata(meta), ocf.WithCodec(ocf.DeflateCodec(flate.BestSpeed)))
+	if err != nil {
+		return nil, err
+	}
+	var encoded []byte
+	for _, record := range records {
+		if encoded, err = schema.AppendEncode(encoded[:0], record); err != nil {
+			return nil, err
+		}
+		if _, err := w.Write(encoded); err != nil {
+			return nil, err
+		}
+	}
+	err = w.Close()
+	return out.Bytes(), err
 }
 
 // avroValue is the reverse of partitionField.value.
