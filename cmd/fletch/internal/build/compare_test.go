@@ -25,7 +25,7 @@ func useProxy(t *testing.T) {
 		{Path: "example.com/lib", Version: "v1.1.0"}:    "",
 		{Path: "example.com/unused", Version: "v1.0.0"}: "require example.com/lib v1.1.0\n",
 	} {
-		goMod := "module " + m.Path + "\n\ngo 1.26\n" + requires
+		goMod := "module " + m.Path + "\n\ngo 1.27\n" + requires
 		var archive bytes.Buffer
 		err := zip.CreateFromDir(&archive, m, files(t, map[string]string{
 			"go.mod":   goMod,
@@ -59,12 +59,12 @@ func shell(t *testing.T, dir, script string) {
 func smallJob(t *testing.T) (dir string) {
 	t.Helper()
 	dir = files(t, map[string]string{
-		"go.mod": "module example.com/job\n\ngo 1.26\n\n" +
+		"go.mod": "module example.com/job\n\ngo 1.27\n\n" +
 			"require fletch v0.0.0\nrequire example.com/lib v1.0.0\nreplace fletch => ./engine\n",
 		"main.go":                     job,
 		"imports.go":                  "package main\n\nimport _ \"example.com/lib\"\nimport _ \"fletch/fault\"\n",
 		"prod.go":                     "//go:build prod\n\npackage main\n",
-		"engine/go.mod":               "module fletch\n\ngo 1.26\n",
+		"engine/go.mod":               "module fletch\n\ngo 1.27\n",
 		"engine/fault/fault.go":       "package fault\n",
 		"engine/cmd/executor/main.go": "package main\n",
 	})

@@ -59,7 +59,7 @@ func TestCheckpointMustFit(t *testing.T) {
 	}
 }
 
-// TestLayoutIsStable pins the layout that version 1.8 stores for a job. With another one, no stored checkpoint would be used.
+// TestLayoutIsStable pins the layout that stored checkpoints have. With another one, no stored checkpoint would be used.
 func TestLayoutIsStable(t *testing.T) {
 	g, _ := firstRun(t, "read a | shuffle 4 | checkpoint x | write out", 3)
 	if got, want := g.Earlier.Stored[0].Seal.Layout, "ff8b94ad46118dc7"; got != want {

@@ -196,7 +196,7 @@ func TestLostSlicesDoNotDependOnTheSlots(t *testing.T) {
 	}
 }
 
-// TestPiecesOfRuns has a checkpoint whose stages have as many partitions as in version 1.8. Only its runs differ, each of which makes a piece.
+// TestPiecesOfRuns has a checkpoint whose stages have as many partitions as without a Scale. Only its runs differ, each of which makes a piece.
 func TestPiecesOfRuns(t *testing.T) {
 	g, err := plantest.Parse("read in | shuffle hash | Map | checkpoint a | write out")
 	if err != nil {
