@@ -55,6 +55,9 @@ func InstallFile(ctx context.Context, dir, file string) (interpreter string, err
 }
 
 func install(ctx context.Context, dir string, requirements []byte) (interpreter string, err error) {
+	if dir, err = filepath.Abs(dir); err != nil { // Python warns if its path has ".."
+		return "", err
+	}
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
 		return "", err
 	}

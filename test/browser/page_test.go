@@ -45,6 +45,9 @@ func manyJobs(t *testing.T) (address string) {
 		}
 		fmt.Fprint(w, `{"id":"w200","state":"aside","build":"b","labels":["gpu"],"slots":2,"running":0,"reason":"its <b>disk</b> is full"}]}`)
 	})
+	mux.HandleFunc("/api/v1/cluster/usage", func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"workers": []}`)
+	})
 	mux.HandleFunc("/api/v1/demand", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, `{"kinds":[{"labels":["gpu"],"workers":0,"workers_wanted":4,"pending_tasks":7}]}`)
 	})
