@@ -126,10 +126,10 @@ func (least) Merge(acc *leastSoFar, other leastSoFar) {
 
 func (least) Finish(acc leastSoFar) int64 { return acc.Value }
 
-func TestFoldMergesNoEmptyAccumulators(t *testing.T) {
+func TestCheckFindsMergeThatRefusesEmptyAccumulators(t *testing.T) {
 	column := func(into, of *int64) agg.Column { return agg.Fold(into, of, least{}) }
-	if have := folded(t, column, 7, 5, 9, 6); have != "5" {
-		t.Errorf("the least value is %s, want 5", have)
+	if have := folded(t, column, 7, 5, 9, 6); !strings.Contains(have, "Merge must accept empty ones") {
+		t.Errorf("the result is %s", have)
 	}
 }
 

@@ -166,9 +166,8 @@ type Aggregator[V, A, R any] interface {
 
 var errNilAggregator = errors.New("the aggregator is nil")
 
-// Fold is the result of an aggregator. To fold whole records, pass the input itself instead of a field. Merge gets empty
-// accumulators only if the column leaves out records: in an [If], or for the value inside an Optional. The memory of an accumulator is
-// counted as if it kept each value, so Add must not allocate much more than that.
+// Fold is the result of an aggregator. To fold whole records, pass the input itself instead of a field. Merge may get empty
+// accumulators. The memory of an accumulator is counted as if it kept each value, so Add must not allocate much more than that.
 func Fold[V, A, R any](into *R, of *V, with Aggregator[V, A, R]) Column {
 	acc, f := reflect.TypeFor[A](), aggregate.Aggregating[V, A](with)
 	c := Column{Name: "Fold", Into: field.To(into), Of: []field.Pointer{field.To(of)}, Err: fold.CheckAccumulator(acc)}

@@ -129,8 +129,7 @@ func Reducing[V any](reduce func(V, V) V) Fold {
 	return Fold{Add: add, Merge: add}
 }
 
-// Aggregating returns the fold of an aggregator. The first accumulator of a key is taken as it is, because a Merge that
-// forgets the empty case, as for a minimum, would be wrong in every split that a check tries.
+// Aggregating returns the fold of an aggregator.
 //
 //go:noinline
 func Aggregating[V, A any](agg interface {
@@ -143,13 +142,8 @@ func Aggregating[V, A any](agg interface {
 			agg.Add((*A)(f.Acc(i)), *(*V)(f.Value(i)))
 		}
 	}, Merge: func(f Folding) {
-		for i, fresh := range f.Fresh {
-			acc, other := (*A)(f.Acc(i)), (*A)(f.Value(i))
-			if fresh {
-				*acc = *other
-			} else {
-				agg.Merge(acc, *other)
-			}
+		for i := range f.Fresh {
+			agg.Merge((*A)(f.Acc(i)), *(*A)(f.Value(i)))
 		}
 	}}
 }

@@ -123,6 +123,11 @@ func (c *foldChecker) check(k *valuesOf) {
 			c.fail(one.result, fmt.Sprintf("if one task has its first %d values, and to %%s if another one has the last %d of them: %s", n, n-first, c.must), other.result)
 		}
 	}
+	// All of those merge into an empty accumulator, so they agree if Merge is wrong only about that.
+	added := func() folded { return c.fold(k, 0, nil) }
+	if one, other, differ := c.differs(added, whole, true); differ {
+		c.fail(one.result, "by Add alone, and to %s if that is merged into an empty accumulator: Merge must accept empty ones", other.result)
+	}
 }
 
 // fail unwinds the run because of two results of one key.
@@ -139,22 +144,29 @@ type folded struct {
 }
 
 // fold folds a key's values as two tasks do, of which one has the first values, and merges the results as a third task does. It
-// calls leave, which may be nil, with each accumulator that crosses the shuffle.
+// calls leave, which may be nil, with each accumulator that crosses the shuffle. If first is zero, it merges nothing.
 func (c *foldChecker) fold(k *valuesOf, first int, leave func(acc unsafe.Pointer)) (f folded) {
 	defer func() { f.failed = recover() != nil }()
 	x, fold := c.keyed, cmp.Or(c.keyed.Fold.Custom, &c.keyed.Fold)
+	added := func(values []unsafe.Pointer) unsafe.Pointer {
+		part := reflect.New(x.Acc).UnsafePointer()
+		for j, v := range values {
+			f.magnitude = max(f.magnitude, batch.RowMagnitude(x.Value.Type, v))
+			fold.Add.One(part, c.clone(v), j == 0)
+		}
+		f.magnitude = max(f.magnitude, batch.RowMagnitude(x.Acc, part))
+		return part
+	}
 	merged := func() unsafe.Pointer {
+		if first == 0 {
+			return added(k.values)
+		}
 		acc := reflect.New(x.Acc).UnsafePointer()
 		for i, values := range [][]unsafe.Pointer{k.values[:first], k.values[first:]} {
 			if len(values) == 0 {
 				break
 			}
-			part := reflect.New(x.Acc).UnsafePointer()
-			for j, v := range values {
-				f.magnitude = max(f.magnitude, batch.RowMagnitude(x.Value.Type, v))
-				fold.Add.One(part, c.clone(v), j == 0)
-			}
-			f.magnitude = max(f.magnitude, batch.RowMagnitude(x.Acc, part))
+			part := added(values)
 			if leave != nil {
 				leave(part)
 			}
