@@ -36,6 +36,8 @@ type Job struct {
 	readTime atomic.Bool // Submitted was called
 	loop     *loop       // nil unless the body of an Iterate is running
 
+	ignoredFlags []string // see IgnoreFlags
+
 	calls     []*call.Operator
 	callSites map[[2]string]string // of the operators that make calls, by name and version
 	spares    int                  // of its nodes: see dataset.spare
@@ -128,6 +130,7 @@ func (j *Job) Match(submitted *plan.Graph) error {
 func (j *Job) graph() *plan.Graph {
 	g := &plan.Graph{Job: j.name, Nodes: make([]plan.Node, len(j.ops))}
 	g.Args = fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q", j.args)))
+	g.Flags = plan.Flags{"": g.Args[:8]}
 	for i, op := range j.ops {
 		g.Nodes[i] = op.Node
 	}

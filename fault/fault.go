@@ -106,3 +106,26 @@ func IsDiskFull(err error) bool {
 	is := func(full syscall.Errno) bool { return errors.Is(err, full) }
 	return ClassOf(err) == Retryable && !IsOfMachine(err) && slices.ContainsFunc([]syscall.Errno{syscall.ENOSPC, syscall.EDQUOT, syscall.EROFS}, is)
 }
+
+// stop marks an error and keeps its text.
+type stop struct{ error }
+
+func (e *stop) Unwrap() error { return e.error }
+
+// Stop marks err as a stop: the job has changed nothing, because its outputs can't prove that they would have the right
+// rows afterwards. Repeating the command does not help, so the class is Permanent. It returns nil if err is nil.
+func Stop(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &stop{WithClass(Permanent, err)}
+}
+
+// Stopf formats an error like fmt.Errorf, and marks it with Stop.
+func Stopf(format string, args ...any) error { return Stop(fmt.Errorf(format, args...)) }
+
+// IsStop reports whether Stop has marked err, or an error that it wraps.
+func IsStop(err error) bool {
+	_, ok := errors.AsType[*stop](err)
+	return ok
+}

@@ -57,6 +57,8 @@ type Graph struct {
 	Run *RunSpec `json:"-"`
 	// Args is a hash of the job's arguments.
 	Args string `json:"-"`
+	// Flags has the arguments that may select rows.
+	Flags Flags `json:"-"`
 }
 
 // Filters reports whether the graph has a join whose inputs may be filtered. Only then do Node.Filtered and Node.Reduces affect the plan.

@@ -26,6 +26,10 @@ type Input struct {
 	TablesAsFiles bool `json:"tables_as_files,omitempty"`
 	// OnlyNew says that the source has a position, and reads only what the job's outputs have not consumed in earlier jobs.
 	OnlyNew bool `json:"only_new,omitempty"`
+	// Rereads says that each run may read the source again: see engine.AllowRereading.
+	Rereads bool `json:"-"`
+	// EqualFiles says that files with equal content are different deliveries: see engine.AllowEqualFiles.
+	EqualFiles bool `json:"-"`
 	// Table is set if the only pattern names a table, whose files the job's own code lists. It says which snapshot is read, such as "latest".
 	Table string `json:"table,omitempty"`
 	// Found is what the patterns matched when the job was submitted. It is nil before.

@@ -97,8 +97,8 @@ func (p *problems) newFiles(g *Graph) {
 		}
 	}
 	if source == nil {
-		p.check(!g.Adopt || g.Run != nil && g.Run.Redo,
-			"--adopt is for jobs that read with the option OnlyNewFiles or OnlyNewRows, and job %s does not: leave out the flag", g.Job)
+		p.check(!g.Adopt || g.Run != nil && g.Run.ID != "",
+			"--adopt is for runs with --id, and for jobs that read with OnlyNewFiles or OnlyNewRows: leave out the flag")
 		return
 	}
 	const needs = "%s reads only what is new, so each output has to keep its records and the position: "

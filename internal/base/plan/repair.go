@@ -32,8 +32,10 @@ type RunCommit struct {
 // Removal is what a repair removes from an output, in the commit that adds its new rows. It has neither files nor rows
 // if the output lacks the run.
 type Removal struct {
-	// All removes every row and quarantined record. The other fields are then empty.
+	// All removes every row and quarantined record. Files and Rows are then those of all recorded runs.
 	All bool
+	// ErasesOthers lets it remove rows that the sink can't attribute to these runs, because the user has given --adopt.
+	ErasesOthers bool
 	// Files are the run's files, except those in partitions that later runs have replaced.
 	Files []Written
 	// Rows counts the records that the run has written.

@@ -25,7 +25,7 @@ type RunSpec struct {
 	Lease time.Duration
 	// Resume continues the unfinished run without a name.
 	Resume bool
-	// Recompute discards the staged records that an output has refused, and computes them again even if the run's files have changed.
+	// Recompute discards the staged records that an output has refused, and computes them again.
 	Recompute bool
 	// Reread reads input whose records the outputs may already have, instead of stopping.
 	Reread bool

@@ -1,0 +1,39 @@
+package engine
+
+import "fletch/internal/base/plan"
+
+// AllowRereading declares that each run may read the sources of a dataset again, as with a lookup table. Without it, a
+// named run stops before it appends rows from input that an earlier run has read. A job that reads with OnlyNewFiles or
+// OnlyNewRows does not need it for its other sources.
+func AllowRereading[T any](in Dataset[T]) {
+	for _, source := range in.d.sources() {
+		source.Rereads = true
+	}
+}
+
+// AllowEqualFiles declares that each file of a dataset's sources is a delivery of its own, even if it begins with the
+// content of another one. Without it, such a file stops a run, because its rows may be there already.
+func AllowEqualFiles[T any](in Dataset[T]) {
+	for _, source := range in.d.sources() {
+		source.EqualFiles = true
+	}
+}
+
+// IgnoreFlags declares that some flags of the job select no rows, so that their values may change from run to run. The
+// names have no dashes, and the empty one stands for the arguments without a flag. Without it, a run stops before it
+// skips input that was consumed under other arguments.
+func (j *Job) IgnoreFlags(names ...string) { j.ignoredFlags = append(j.ignoredFlags, names...) }
+
+// sources returns the sources that a dataset is computed from.
+func (d dataset) sources() (sources []*plan.Input) {
+	if d.job == nil {
+		return nil
+	}
+	g := d.job.graph()
+	for _, id := range g.Ancestors(d.node) {
+		if source := g.Nodes[id].Source; source != nil {
+			sources = append(sources, source)
+		}
+	}
+	return sources
+}

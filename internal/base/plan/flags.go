@@ -1,0 +1,39 @@
+package plan
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// Flags has a digest of the values of each flag of a job, by the flag's name without dashes. The arguments without a
+// flag have the empty name. All spellings of one input or output have the same digest.
+type Flags map[string]string
+
+// IgnoredFlag is the digest of a flag that selects no rows, as the job has declared, whether or not it was given.
+const IgnoredFlag = "-"
+
+// Digest returns one hash of the flags that are not ignored.
+func (f Flags) Digest() [sha256.Size]byte {
+	var text []byte
+	for _, name := range slices.Sorted(maps.Keys(f)) {
+		if f[name] != IgnoredFlag {
+			text = fmt.Appendf(text, "%q=%q ", name, f[name])
+		}
+	}
+	return sha256.Sum256(text)
+}
+
+// ChangedSince returns the names of the flags that differ from earlier ones, and that f does not ignore.
+func (f Flags) ChangedSince(earlier Flags) (names []string) {
+	all := Flags{}
+	maps.Copy(all, earlier)
+	maps.Copy(all, f)
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		if f[name] != earlier[name] && f[name] != IgnoredFlag {
+			names = append(names, name)
+		}
+	}
+	return names
+}
