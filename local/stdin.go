@@ -69,7 +69,7 @@ func (p *prepared) checkFiles(ctx context.Context, stages []plan.Stage) error {
 		return err
 	}
 	if p.graph.Checkpoints != nil || p.graph.KeepsRecord() {
-		if err := p.steps.CheckTurn(ctx); err != nil || p.graph.TakesTurns() { // then the outputs may be there already
+		if err := p.steps.CheckEarlierRuns(ctx); err != nil || p.graph.Exclusive() { // then the outputs may be there already
 			return err
 		}
 	}

@@ -16,7 +16,7 @@ import (
 // Where it can't lock, such as in a store, the jobs still have correct results, but one of them fails.
 func (p *prepared) lockCheckpoints() (unlock func(), _ error) {
 	c := p.graph.Checkpoints
-	if c == nil || !filepath.IsAbs(c.Dir) || p.graph.TakesTurns() || p.config.tookOver { // then the lease does that
+	if c == nil || !filepath.IsAbs(c.Dir) || p.graph.Exclusive() || p.config.tookOver { // then the lease does that
 		return func() {}, nil
 	}
 	_, missing := vfs.Stat(c.Dir)

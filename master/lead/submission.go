@@ -54,7 +54,7 @@ func (l *Coordinator) Submit(now time.Time, c state.Submit, reply func(warnings 
 		if c.Graph.HasConnector(plan.Source) || c.Graph.HasTables() {
 			s.listing.slow = func(now time.Time) { s.addUnlisted(now) }
 		}
-	case c.Graph.TakesTurns():
+	case c.Graph.Exclusive():
 		s.listing.idle = scaleUpWait
 	default:
 		s.listing.idle = unlistedWait
@@ -73,7 +73,7 @@ func (l *Coordinator) newDraft(c state.Submit) (*job, error) {
 		if s.Job(c.ID) != nil {
 			err = errSubmitted
 		} else if err == nil {
-			err = cmp.Or(l.checkTurn(s, c), s.CheckDirectory(c.Graph), l.checkQuota(s, draft))
+			err = cmp.Or(l.checkExclusive(s, c), s.CheckDirectory(c.Graph), l.checkQuota(s, draft))
 		}
 	})
 	if err != nil {
@@ -96,7 +96,7 @@ func needsListing(g *plan.Graph) bool {
 func submitterNeedsListing(g *plan.Graph) bool {
 	resumesRun := g.KeepsRecord() && g.Run.Resume
 	resumesCheckpoints := g.Checkpoints != nil && g.Checkpoints.Resume
-	return g.TakesTurns() || resumesRun || resumesCheckpoints
+	return g.Exclusive() || resumesRun || resumesCheckpoints
 }
 
 // listed handles the end of the list step.

@@ -115,7 +115,7 @@ func (g *Graph) StoredOf(node int) *Stored {
 
 // Commits reports whether the job begins and commits a sink. It does not if an earlier run has published it, or if there is nothing to record.
 func (g *Graph) Commits(sink int) bool {
-	return !slices.Contains(g.Published(), sink) && (!g.NothingNew() || g.advances() || g.TakesTurns() && (g.Run.ID != "" || g.Run.Finishes || g.Adopt))
+	return !slices.Contains(g.Published(), sink) && (!g.NothingNew() || g.advances() || g.Exclusive() && (g.Run.ID != "" || g.Run.Finishes || g.Adopt))
 }
 
 // checkpoints checks the names of checkpoints, and their directory.

@@ -104,7 +104,7 @@ func (g *Graph) CommitOrder() []*Node {
 		switch {
 		case n.WritesStdout():
 			rank[n] = 1
-		case g.TakesTurns() && slices.ContainsFunc(g.Ancestors(n.ID), yieldsFailures):
+		case g.Exclusive() && slices.ContainsFunc(g.Ancestors(n.ID), yieldsFailures):
 			rank[n] = -1
 		}
 	}
@@ -150,20 +150,20 @@ func (n *Node) Destination() Destination {
 // StoresState reports whether a sink's output can store names of runs and positions of sources.
 func (n *Node) StoresState() bool { return n.Lasts() && (n.Connector == nil || n.Connector.State) }
 
-// TakesTurns reports whether the job holds the record of its runs from its begin to its end, so that the job's other runs wait. One that reads new
+// Exclusive reports whether the job holds the record of its runs from its begin to its end, so that the job's other runs wait. One that reads new
 // files into one directory needs no record, because its one commit decides.
-func (g *Graph) TakesTurns() bool {
+func (g *Graph) Exclusive() bool {
 	return g.Run != nil && (g.Run.ID != "" || g.Run.Finishes || g.OnlyNew() && (len(g.Sinks()) > 1 || g.HasConnectors() || g.HasTables()))
 }
 
-// KeepsRecord reports whether the job has a record, with its decision to commit. One that does not take turns has it only if it can be resumed,
+// KeepsRecord reports whether the job has a record, with its decision to commit. One that is not exclusive has it only if it can be resumed,
 // or if a repetition could append to one output what it could not commit to the next.
 func (g *Graph) KeepsRecord() bool {
 	sinks := slices.DeleteFunc(g.Sinks(), func(n *Node) bool { return !n.Lasts() })
 	if g.Run == nil || len(sinks) == 0 || g.Run.Dir == "" && !slices.ContainsFunc(sinks, (*Node).StoresState) {
 		return false
 	}
-	return g.TakesTurns() || g.Resumable() || slices.ContainsFunc(sinks[:len(sinks)-1], (*Node).Appends)
+	return g.Exclusive() || g.Resumable() || slices.ContainsFunc(sinks[:len(sinks)-1], (*Node).Appends)
 }
 
 // Published returns the sinks that the job need not write.

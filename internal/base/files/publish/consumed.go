@@ -25,7 +25,7 @@ import (
 //  2. The list step writes nothing to the output. So a job that fails before its commit has consumed nothing.
 //  3. A job commits only if the output still has the list against which it chose its files (consumed.ChangeFor). So of two jobs that chose
 //     the same file, one fails. The check holds until the commit point: the rename of a new directory replaces nothing, an exchange is
-//     made in the publisher's turn (takeTurn), and a store writes the manifest conditionally.
+//     made with sole access (acquire), and a store writes the manifest conditionally.
 //  4. A list is verified against the manifest before it is used or extended. A damaged or missing list fails the job unless the user adopts
 //     the present files. If it counted as empty, all files would be read again.
 

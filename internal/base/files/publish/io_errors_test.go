@@ -59,7 +59,7 @@ func TestFailedLookUpPassesNoCheck(t *testing.T) {
 	withOutput(t, func(t *testing.T, path string) {
 		o, _ := beginRun(t, path, "new", nil)
 		defer o.Abort()
-		wantIOError(t, unreadable("out"), func() error { _, _, err := o.takeTurn(); return err })
+		wantIOError(t, unreadable("out"), func() error { _, _, err := o.acquire(); return err })
 		wantIOError(t, unreadable("out"), func() error { _, err := OpenLedger(t.Context(), o.loc); return err })
 		wantIOError(t, unreadable(leases.ExpiredName), func() error { return o.staging.Evict("new") })
 		wantIOError(t, unreadable(leases.ExpiredName), func() error { return o.Keep(true) })

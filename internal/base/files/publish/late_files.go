@@ -162,7 +162,7 @@ func (o *dirOutput) resumeAppend() error {
 	if _, none := vfs.Lstat(unmerged); err != nil || len(swapped) == 0 && localfs.IsMissing(none) {
 		return err
 	}
-	current, _, err := o.takeTurn()
+	current, _, err := o.acquire()
 	if _, gone := vfs.Lstat(o.staging.dir); err != nil && localfs.IsMissing(gone) { // another process has ended the job
 		return nil
 	} else if err != nil {
@@ -218,7 +218,7 @@ func (s *staging) rescueLateFiles() error {
 	return err
 }
 
-// rescue needs no turn, which a frozen publisher may have: to another append, a merge is like any program's changes.
+// rescue needs no sole access, which a frozen publisher may have: to another append, a merge is like any program's changes.
 func (s *staging) rescue(old string) error {
 	if pending, err := localfs.IsTaken(s.snapshotPath(linkedName, old)); !pending {
 		return err

@@ -20,11 +20,11 @@ import (
 	"fletch/internal/base/sys/vfs"
 )
 
-// An exchange has no condition. So a publisher needs the turn at the old directory from its checks until its exchange, or it could undo another
-// commit. The lock (flock) of that directory gives the turn. But its holder may be frozen, or be a script, so there is a second way:
+// An exchange has no condition. So a publisher needs sole access to the old directory from its checks until its exchange, or it could undo another
+// commit. The lock (flock) of that directory gives that access. But its holder may be frozen, or be a script, so there is a second way:
 //
 //  1. A publisher takes the lock, or marks the directory as bypassed. Then it makes the directory that it will exchange, which announces it.
-//  2. With the lock, it has the turn if there is no mark now. With a mark, it has the turn if no other job is announced now. So of two
+//  2. With the lock, it has access if there is no mark now. With a mark, it has access if no other job is announced now. So of two
 //     jobs, at least one notices the other. A job counts as announced unless it is known to follow these rules, as one with a lease is.
 //  3. A job that stays announced until its lease expires is taken over. Its exchange fails, because its staging directory is gone.
 //  4. The publishers of one job do not wait for each other beyond lockWait. Each fences the others just before its exchange.
@@ -35,7 +35,7 @@ import (
 const (
 	// lockWait is how long a process waits for the lock of an output before it looks who may hold it.
 	lockWait = time.Second
-	// lockPatience is how long a publisher waits for its turn. An append has it while it links all files.
+	// lockPatience is how long a publisher waits for access. An append has it while it links all files.
 	lockPatience = 5 * time.Minute
 	// lockHangs is the time after which a call of flock is given up. No context can end one that hangs in the file system.
 	lockHangs = 10 * time.Second
@@ -46,8 +46,8 @@ var errLocked = errors.New("another process keeps the output locked, so this job
 // inodeSuffix ends the name of a directory that is swapped with old. A directory whose name ends in its own inode has been swapped.
 func inodeSuffix(old fs.FileInfo) string { return fmt.Sprint("-", localfs.StampOf(old).Inode) }
 
-// takeTurn opens the existing output directory, and makes the empty one that may be exchanged with it until it is closed.
-func (o *dirOutput) takeTurn() (previous vfs.File, ready string, err error) {
+// acquire opens the existing output directory, and makes the empty one that may be exchanged with it until it is closed.
+func (o *dirOutput) acquire() (previous vfs.File, ready string, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), lockPatience)
 	defer cancel()
 	for ctx.Err() == nil {

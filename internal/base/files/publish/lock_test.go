@@ -118,8 +118,8 @@ func TestAppendsWithLocalLocks(t *testing.T) {
 	})
 }
 
-// A slow job keeps its turn as long as it renews its lease, or if it is kept.
-func TestSlowJobKeepsItsTurn(t *testing.T) {
+// A slow job keeps its access as long as it renews its lease, or if it is kept.
+func TestSlowJobKeepsItsAccess(t *testing.T) {
 	for _, kept := range []bool{false, true} {
 		withOutput(t, func(t *testing.T, path string) {
 			next, later := beginRun(t, path, "next", nil)
@@ -155,7 +155,7 @@ func TestFrozenPublisherIsFenced(t *testing.T) {
 	})
 }
 
-// A job is frozen after it has got the lock, and before it is announced. It continues while another one has the turn.
+// A job is frozen after it has got the lock, and before it is announced. It continues while another one has access.
 func TestLockHolderNoticesABypass(t *testing.T) {
 	withOutput(t, func(t *testing.T, path string) {
 		holder, parts := beginRun(t, path, "holder", nil)
@@ -207,7 +207,7 @@ func TestLostPart(t *testing.T) {
 	})
 }
 
-// The reservation of another user's cluster can't be read, so its job may have the turn.
+// The reservation of another user's cluster can't be read, so its job may have access.
 func TestUnreadableReservationIsARival(t *testing.T) {
 	t.Chdir(t.TempDir()) // the other user may not enter the directory above
 	o := dirOutputAt("out", appending("out"), processStaging("out", "job"))

@@ -42,7 +42,7 @@ func (s *staging) markBypass(previous vfs.File, old fs.FileInfo) error {
 	return err
 }
 
-// Marked returns true if it can't tell, because then the caller only takes the slower way to its turn.
+// Marked returns true if it can't tell, because then the caller only takes the slower way to its access.
 func (d *marklessDir) Marked() bool {
 	info, err := d.Stat()
 	all, failed := processStagings(d.Name())

@@ -93,7 +93,7 @@ func TestRivalWithAnotherSpelling(t *testing.T) {
 			publishText(t, "old", namedRun("/out", "old"), "old")
 			slow, _ := beginRun(t, "/out", "slow", nil)
 			defer func() { must(t, slow.Abort()) }()
-			previous, _, err := slow.takeTurn()
+			previous, _, err := slow.acquire()
 			must(t, err)
 			defer previous.Close()
 			rivals, err := dirOutputAt(other, appending(other), processStaging(other, "next")).rivals()

@@ -32,9 +32,9 @@ import (
 //
 //  1. Each call assembles a directory of its own, of hard links, and exchanges it at most once, from a name that no other call uses for that.
 //     So a stale publisher can't bring the old directory back.
-//  2. A publisher has the turn at the old directory from its checks until the exchange. So what it replaces or extends is what it
+//  2. A publisher has sole access to the old directory from its checks until the exchange. So what it replaces or extends is what it
 //     has checked: see lock.go.
-//  3. In its turn, an append first looks for its own parts in the manifest. So a repeated commit adds nothing.
+//  3. With that access, an append first looks for its own parts in the manifest. So a repeated commit adds nothing.
 //  4. An append also locks the new directory before the exchange, and holds that lock until it has merged what other
 //     programs have changed in the old directory meanwhile.
 //
@@ -147,7 +147,7 @@ var errFaster = errors.New("another process has published it")
 
 // swap exchanges the output with the existing directory.
 func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
-	previous, ready, err := o.takeTurn()
+	previous, ready, err := o.acquire()
 	if err != nil {
 		return err
 	}

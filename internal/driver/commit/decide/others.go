@@ -26,7 +26,7 @@ func (d *decider) passOthers() error {
 			}
 		}
 		isStranded := func(o runs.Output) bool {
-			passed := other != d.own && !d.graph.TakesTurns() && !slices.Contains(d.GivesUp, o.ID)
+			passed := other != d.own && !d.graph.Exclusive() && !slices.Contains(d.GivesUp, o.ID)
 			return o.Pending() && (d.sinks[o.Key] == nil || passed)
 		}
 		idle := other.Holder == nil || slices.Contains(d.Dead, other.Holder.Job)

@@ -90,7 +90,7 @@ func (r Record) claim(c *content, t Try, files Files, own []Output, process stri
 		mine.Follows = t.Follows
 	}
 	mine.Stays = len(t.Overtaken) > 0 || r.Graph.Run.Finishes && mine.Name == "" && !r.Graph.OnlyNew()
-	mine.Holder = &holder{Job: r.Job, Lease: lease.New(r.Graph.Run.Lease, process), Turns: r.Graph.TakesTurns()}
+	mine.Holder = &holder{Job: r.Job, Lease: lease.New(r.Graph.Run.Lease, process), Turns: r.Graph.Exclusive()}
 	mine.Outputs = slices.DeleteFunc(mine.Outputs, func(o Output) bool { return slices.ContainsFunc(own, func(n Output) bool { return n.ID == o.ID }) })
 	mine.Outputs, mine.Stranded = append(mine.Outputs, own...), false
 	c.strand(r.Graph)

@@ -46,7 +46,7 @@ func CheckIdle(g *plan.Graph, all []*Run, dead []string, own *Run) error {
 			continue
 		}
 		sameCommand := other.Args == g.Args
-		if other == own || h.Turns && g.TakesTurns() || other.PendingIn(Sinks(g)) || g.Run.Resume && sameCommand {
+		if other == own || h.Turns && g.Exclusive() || other.PendingIn(Sinks(g)) || g.Run.Resume && sameCommand {
 			same := other == own && sameCommand && g.Run.ID != "" && !g.Run.Finishes &&
 				other.Repair == "" && g.Repair() == "" // another repair may have other code
 			return fault.WithClass(fault.Permanent, &plan.BusyError{Job: h.Job, Same: same})
@@ -64,7 +64,7 @@ func Decisions(g *plan.Graph, all []*Run, t Try) string {
 	for _, run := range all {
 		for _, o := range run.Outputs {
 			isOwn := run.Identity == t.Run || t.Corrects != nil && run.Identity == *t.Corrects
-			matters := isOwn || slices.Contains(t.GivesUp, o.ID) || o.Pending() && g.TakesTurns()
+			matters := isOwn || slices.Contains(t.GivesUp, o.ID) || o.Pending() && g.Exclusive()
 			if matters && o.State != Begun && sinks[o.Key] != nil {
 				text += fmt.Sprintln(o.ID, o.State)
 			}

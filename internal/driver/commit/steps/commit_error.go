@@ -59,7 +59,7 @@ func (u unfinishedCommit) refused() bool {
 func (j *Job) commitAdvice(u unfinishedCommit) string {
 	advice := "repeat the command"
 	switch {
-	case j.Graph.TakesTurns():
+	case j.Graph.Exclusive():
 	case u.recorded:
 		advice += " with --resume"
 	case u.inDoubt:

@@ -69,7 +69,7 @@ func (j *Job) provesUnpublished(n *plan.Node, o sinkOutcome, repeated bool) bool
 	case n.Connector != nil: // it can only vouch for one call
 		return !repeated && (o.failure == rolledBack || fault.ClassOf(o.err) == fault.Permanent)
 	case repeated && j.mayBeOnCluster(): // the earlier try may still write the manifest, even if this one is refused
-		return o.failure == lost || o.failure == refused && j.Graph.TakesTurns() // its retry asks the output
+		return o.failure == lost || o.failure == refused && j.Graph.Exclusive() // its retry asks the output
 	}
 	return true // the manifest lacks the job
 }

@@ -25,7 +25,7 @@ type ledgers map[int]*ledger.Ledger
 func (j *Job) openLedgers(ctx context.Context) (all ledgers, err error) {
 	all = ledgers{}
 	for _, n := range j.Graph.Sinks() {
-		if !j.Graph.OnlyNew() && !j.Graph.TakesTurns() || !n.StoresState() {
+		if !j.Graph.OnlyNew() && !j.Graph.Exclusive() || !n.StoresState() {
 			continue
 		}
 		l, err := j.openLedger(ctx, n)

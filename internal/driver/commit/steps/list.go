@@ -153,8 +153,8 @@ func assumeFit(g *plan.Graph, stages []plan.Stage) *plan.Graph {
 	return &out
 }
 
-// CheckTurn returns the error of List, if any, that makes the submitter try again in another way: see package rerun.
-func (j *Job) CheckTurn(ctx context.Context) error {
+// CheckEarlierRuns returns the error of List, if any, that makes the submitter try again in another way: see package rerun.
+func (j *Job) CheckEarlierRuns(ctx context.Context) error {
 	l, err := j.newLister()
 	if err == nil {
 		_, err = l.load(ctx)

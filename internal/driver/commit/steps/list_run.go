@@ -174,7 +174,7 @@ func (l *lister) checkNotMoved(ctx context.Context, record *runs.Record) error {
 	}
 	own, inConnector := record.Store.(connectorStore)
 	for _, store := range l.connectorStores() {
-		if g.TakesTurns() && (!inConnector || store.(connectorStore).op.ID != own.op.ID) && unfinished(store) {
+		if g.Exclusive() && (!inConnector || store.(connectorStore).op.ID != own.op.ID) && unfinished(store) {
 			return fault.Permanentf("an earlier run has not finished its commit, and has its record in %s, which was its "+
 				"first output: undo the change of the job's outputs until it has", store)
 		}

@@ -18,7 +18,7 @@ import (
 // commandOf describes the command of a job for a ledger.
 func commandOf(g *plan.Graph) ledger.Run {
 	r := ledger.Run{Job: g.Job, Args: g.Args, Submitted: g.Submitted}
-	if !g.TakesTurns() {
+	if !g.Exclusive() {
 		return r
 	}
 	r.Name, r.Sources = g.Run.ID, shortHash(fmt.Sprint(runs.SourceKeys(g)))

@@ -81,7 +81,7 @@ func (j *Job) openRecord(ctx context.Context) (*runs.Record, error) {
 }
 
 // optional reports whether the job works without a record. Its user has asked for none, and may not have allowed it to write there.
-func (j *Job) optional() bool { return !j.Graph.TakesTurns() && !j.Graph.Resumable() }
+func (j *Job) optional() bool { return !j.Graph.Exclusive() && !j.Graph.Resumable() }
 
 // unlessOptional drops an error which says that the job can't have a record, if it works without one.
 func (j *Job) unlessOptional(err error) error {
@@ -239,5 +239,5 @@ func (r *run) settle(ctx context.Context, succeeded bool, uncommitted int) error
 func (r *run) mayBeEvicted(n *plan.Node, o runs.Output) bool {
 	_, onDisk := publish.Directory(n.Sink.Path)
 	return onDisk && r.mayBeOnCluster() && r.hold() == Kept && o.State == runs.Committing && o.ID != r.outputID(n) &&
-		(r.Graph.TakesTurns() || r.Graph.OnlyNew() || !n.Appends())
+		(r.Graph.Exclusive() || r.Graph.OnlyNew() || !n.Appends())
 }

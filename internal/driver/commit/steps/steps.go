@@ -117,7 +117,7 @@ func (j *Job) Begin(ctx context.Context) error {
 	if err == nil && r.record != nil {
 		err = r.claim(ctx)
 	}
-	if err == nil && r.record != nil && j.Graph.TakesTurns() {
+	if err == nil && r.record != nil && j.Graph.Exclusive() {
 		err = r.record.CheckDistinct(ctx, j.connectorStores())
 	}
 	if err == nil && j.usesCheckpoints() {
@@ -187,7 +187,7 @@ func (j *Job) Cleanup(ctx context.Context, succeeded bool, tries outcome.Tries) 
 // cleanCheckpoints cleans up the checkpoint directory. A job that was frozen may have filled it after another try had finished the run. Nothing
 // would resume from that, or remove it.
 func (r *run) cleanCheckpoints(ctx context.Context, succeeded bool) (err error) {
-	if !succeeded && r.record != nil && (r.Graph.TakesTurns() || r.Graph.OnlyNew()) && !r.Graph.Checkpoints.Keep {
+	if !succeeded && r.record != nil && (r.Graph.Exclusive() || r.Graph.OnlyNew()) && !r.Graph.Checkpoints.Keep {
 		if succeeded, err = r.record.Finished(ctx, r.Try); err != nil {
 			return err
 		}

@@ -7,18 +7,18 @@ import (
 	"fletch/master/state"
 )
 
-// checkTurn returns a *plan.BusyError if a submission has to wait for another job of this cluster. The list step would find that out too, but
+// checkExclusive returns a *plan.BusyError if a submission has to wait for another job of this cluster. The list step would find that out too, but
 // only after it has watched the job's lease, and not before the job has begun.
-func (l *Coordinator) checkTurn(m *state.Machine, c state.Submit) error {
+func (l *Coordinator) checkExclusive(m *state.Machine, c state.Submit) error {
 	g, others := c.Graph, m.Active()
-	if !g.TakesTurns() {
+	if !g.Exclusive() {
 		return nil
 	}
 	for _, id := range sorted(l.drafts) {
 		others = append(others, l.drafts[id].state)
 	}
 	for _, j := range others {
-		if other := j.Graph; other.TakesTurns() && sameRecord(g, other) {
+		if other := j.Graph; other.Exclusive() && sameRecord(g, other) {
 			same := g.Run.ID != "" && g.Run.ID == other.Run.ID && g.Args == other.Args && !g.Run.Finishes && !other.Run.Finishes
 			return &plan.BusyError{Job: j.ID, Same: same}
 		}

@@ -28,7 +28,7 @@ func (w *world) offerNext(g *plan.Graph) (result *string) {
 	return result
 }
 
-func TestTakeTurns(t *testing.T) {
+func TestExclusiveRunsWait(t *testing.T) {
 	const same, other = "the run is going on as job a", "job a is running with the same outputs"
 	for i, test := range []struct {
 		change func(*plan.Graph)
