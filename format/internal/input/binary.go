@@ -19,9 +19,9 @@ func Decompress(name string, r io.Reader, reserve func(bytes int) error) (io.Rea
 		return nil, err
 	}
 	r = io.MultiReader(bytes.NewReader(head), r)
-	packed := decompressions[content.CompressionOf(head)]
+	packed := content.CompressionOf(head)
 	switch program := content.UnsupportedProgram(name); {
-	case packed.open != nil:
+	case packed != content.Uncompressed:
 	case !content.NamedCompressed(name) || !content.Broken(head):
 		return r, nil
 	case program != "":
@@ -29,12 +29,12 @@ func Decompress(name string, r io.Reader, reserve func(bytes int) error) (io.Rea
 	default:
 		return nil, errors.New("the compressed file is truncated, or its beginning is damaged: write it again")
 	}
-	if packed.window != nil {
-		if err := reserve(packed.window(head[:min(len(head), windowHeadBytes)])); err != nil {
+	if window := packed.Window(head); window > 0 {
+		if err := reserve(window); err != nil {
 			return nil, err
 		}
 	}
-	plain, err := packed.open(bufio.NewReaderSize(r, bufferBytes))
+	plain, err := packed.Open(bufio.NewReaderSize(r, bufferBytes), nil)
 	if err != nil {
 		return nil, explainPacked(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/files/content"
 	"fletch/internal/base/plan"
 )
 
@@ -29,7 +30,7 @@ func Verify(t *engine.Task, in plan.FileRange) (err error) {
 	hold, buf := NewHold(t), bufpool.Unzeroed(headBytes)
 	defer hold.Release()
 	err = hold.Await(hold.Grow(f.Window()), in.Path+": to decompress it")
-	for eof := f.text == nil || f.text.packed.open == nil; !eof && err == nil; t.Alive() {
+	for eof := f.text == nil || f.text.packed == content.Uncompressed; !eof && err == nil; t.Alive() {
 		eof, err = coro.Join(c, coro.Go(c, func() (bool, error) {
 			_, eof, err := f.Fill(buf)
 			passed := in.StoppedBy > 0 && f.text.verified.stored >= in.StoppedBy

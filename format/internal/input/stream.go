@@ -21,9 +21,9 @@ type stream struct {
 	path    string
 	file    countingReader
 	buf     *bufio.Reader // of file
-	packed  decompression // the zero value: the file is not compressed
-	text    io.Reader     // nil before the first read
-	refused error         // the content is not text
+	packed  content.Compression
+	text    io.Reader // nil before the first read
+	refused error     // the content is not text
 	// encoding: see plan.FileRange.Encoding
 	encoding encoding.Encoding
 	// converted: see File.Converted
@@ -51,7 +51,7 @@ func newStream(path string, head []byte, rest io.Reader) (*stream, error) {
 		}
 		return nil, engine.Damaged(path, 0, fmt.Errorf("%s: the compressed file is truncated, or its beginning is damaged: write it again", Position(path, 0)))
 	}
-	s := &stream{path: path, packed: decompressions[content.CompressionOf(head)]}
+	s := &stream{path: path, packed: content.CompressionOf(head)}
 	s.file.r = io.MultiReader(bytes.NewReader(head), rest)
 	s.buf = bufio.NewReaderSize(&s.file, bufferBytes)
 	return s, nil
@@ -64,11 +64,11 @@ func notTextError(path, verb, is string) error {
 
 // window returns the memory that decompressing will need.
 func (s *stream) window() int {
-	if s.text != nil || s.packed.window == nil {
+	if s.text != nil || s.packed == content.Uncompressed {
 		return 0
 	}
-	head, _ := s.buf.Peek(windowHeadBytes) //nolint:errcheck // the first read returns the error
-	return s.packed.window(head)
+	head, _ := s.buf.Peek(content.WindowHeadBytes) //nolint:errcheck // the first read returns the error
+	return s.packed.Window(head)
 }
 
 func (s *stream) Read(p []byte) (int, error) {
@@ -81,24 +81,22 @@ func (s *stream) Read(p []byte) (int, error) {
 }
 
 func (s *stream) open() error {
-	if s.packed.open == nil {
+	if s.packed == content.Uncompressed {
 		return s.decode(s.buf)
 	}
 	s.windowFits = s.window() > 0
-	plain, err := s.packed.open(s.buf)
+	decoder := &countingReader{}
+	plain, err := s.packed.Open(s.buf, func(n int) {
+		end := decoder.n + int64(n)
+		if s.tracksMembers && end > s.verified.plain {
+			s.memberEnds = append(s.memberEnds, end)
+		}
+		s.verified.plain, s.verified.stored = end, s.file.n-int64(s.buf.Buffered())
+	})
 	if err != nil {
 		return err
 	}
-	decoder := &countingReader{r: plain}
-	if m, ok := plain.(*members); ok {
-		m.onEnd = func(n int) {
-			end := decoder.n + int64(n)
-			if s.tracksMembers && end > s.verified.plain {
-				s.memberEnds = append(s.memberEnds, end)
-			}
-			s.verified.plain, s.verified.stored = end, s.file.n-int64(s.buf.Buffered())
-		}
-	}
+	decoder.r = plain
 	buf := bufio.NewReaderSize(decoder, content.HeadBytes)
 	head, _ := buf.Peek(content.HeadBytes) //nolint:errcheck // the reader returns the error after the bytes before it
 	is := content.NotText(head)

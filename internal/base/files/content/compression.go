@@ -1,6 +1,6 @@
 // Package content finds out from a file's first bytes what the file holds: compressed data, text in some encoding, or a
 // format that is not text. Names are not reliable, because people rename files and browsers decompress them. The
-// package does no I/O.
+// package also has the decoders of compressed files. It opens no files.
 package content
 
 import (

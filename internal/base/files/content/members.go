@@ -1,4 +1,4 @@
-package input
+package content
 
 import (
 	"bufio"
@@ -10,8 +10,6 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zlib"
-
-	"fletch/internal/base/files/content"
 )
 
 // members reads the members of a compressed file as one text. What follows the last member is padding, or was left by a
@@ -29,7 +27,7 @@ type members struct {
 // memberHeadBytes is how many bytes it takes to recognise a member.
 const memberHeadBytes = 10
 
-func openGzip(r *bufio.Reader) (io.Reader, error) {
+func openGzip(r *bufio.Reader, onEnd func(n int)) (io.Reader, error) {
 	z, err := gzip.NewReader(r)
 	if errors.Is(err, io.EOF) {
 		err = io.ErrUnexpectedEOF
@@ -38,7 +36,7 @@ func openGzip(r *bufio.Reader) (io.Reader, error) {
 		return nil, err
 	}
 	z.Multistream(false)
-	m := &members{buf: r, plain: z, begins: content.IsGzip}
+	m := &members{buf: r, plain: z, begins: IsGzip, onEnd: onEnd}
 	m.next = func() error {
 		err := z.Reset(r)
 		z.Multistream(false)
@@ -47,13 +45,13 @@ func openGzip(r *bufio.Reader) (io.Reader, error) {
 	return m, nil
 }
 
-func openZlib(r *bufio.Reader) (io.Reader, error) {
+func openZlib(r *bufio.Reader, onEnd func(n int)) (io.Reader, error) {
 	z, err := zlib.NewReader(r)
 	if err != nil {
 		return nil, err
 	}
 	next := func() error { return z.(zlib.Resetter).Reset(r, nil) } //nolint:forcetypeassert // as the package says
-	return &members{buf: r, plain: z, begins: content.BeginsZlib, next: next}, nil
+	return &members{buf: r, plain: z, begins: BeginsZlib, next: next, onEnd: onEnd}, nil
 }
 
 func (m *members) Read(p []byte) (n int, err error) {
@@ -84,7 +82,7 @@ func (m *members) nextMember() error {
 		if m.next != nil && (string(head) == "\x1f" || string(head) == "\x1f\x8b") { // the file ends within gzip's magic number
 			return io.ErrUnexpectedEOF
 		}
-		if m.next != nil && content.WasGzip(head) {
+		if m.next != nil && WasGzip(head) {
 			return errMemberLost
 		}
 		if m.continuesAsText() {
@@ -104,7 +102,7 @@ var errMemberLost = errors.New("more compressed data follows after a damaged par
 
 // continuesAsText reports whether the remainder of the file begins with two lines. One may be a trailer.
 func (m *members) continuesAsText() bool {
-	rest, _ := m.buf.Peek(bufferBytes) //nolint:errcheck // skipRest meets the error again
+	rest, _ := m.buf.Peek(m.buf.Size()) //nolint:errcheck // skipRest meets the error again
 	lines := bytes.SplitN(bytes.TrimLeft(rest, "\x00\r\n"), []byte("\n"), 3)
 	return len(lines) == 3 && len(lines[1]) > 0 && utf8.Valid(lines[0]) && utf8.Valid(lines[1])
 }
@@ -112,7 +110,7 @@ func (m *members) continuesAsText() bool {
 // skipRest reads the remainder of the file, which should not contain a member, and returns io.EOF.
 func (m *members) skipRest() error {
 	for {
-		head, err := m.buf.Peek(bufferBytes)
+		head, err := m.buf.Peek(m.buf.Size())
 		for i := range head {
 			if i+memberHeadBytes <= len(head) && m.begins(head[i:]) {
 				return errMemberLost
