@@ -15,6 +15,7 @@ import (
 	"fletch/format/source"
 	"fletch/internal/base/plan"
 	"fletch/internal/base/plan/where"
+	"fletch/internal/driver/probe"
 )
 
 // Read returns the records of the Arrow files and streams that the patterns name. Each pattern is a path, a directory (all
@@ -40,7 +41,11 @@ func newSource(typ reflect.Type, patterns []string, set []Option) form.Source {
 		if err != nil {
 			return nil, err
 		}
-		return newReader(filename.Without(codec.Schema(), source.FileNameField(set...)), split, &settings{
+		columns := filename.Without(codec.Schema(), source.FileNameField(set...))
+		if r := probe.Specimen(t, split, columns); r != nil {
+			return new(options).Open(r)
+		}
+		return newReader(columns, split, &settings{
 			ctx: t.Context(), memory: t, start: input.ReadAhead[result](t.Coroutine()), reject: t.Reject, warn: t.WarnIfAll,
 		}), nil
 	}

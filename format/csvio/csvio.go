@@ -16,6 +16,7 @@ import (
 	"fletch/format/sink"
 	"fletch/format/source"
 	"fletch/internal/base/plan"
+	"fletch/internal/driver/probe"
 )
 
 // Read returns the records of the CSV files that a pattern names: a path, a directory (all files below it) or a glob,
@@ -41,6 +42,9 @@ func newSource(typ reflect.Type, pattern string, set []Option) form.Source {
 	in.Open = func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 		if err != nil {
 			return nil, err
+		}
+		if r := probe.Specimen(t, split, columns); r != nil {
+			return o.Open(r)
 		}
 		return newReader(split.Files, columns, l, settings{
 			options: o, ctx: t.Context(), maxLine: t.MaxLine(), sample: t.Sampled(), memory: t,

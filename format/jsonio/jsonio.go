@@ -20,6 +20,7 @@ import (
 	"fletch/internal/base/data/batch"
 	"fletch/internal/base/data/convert"
 	"fletch/internal/base/plan"
+	"fletch/internal/driver/probe"
 )
 
 // Read returns the records of the JSON files that the patterns name. Each pattern is a path, a directory (all files below
@@ -78,6 +79,10 @@ func newSource(typ reflect.Type, patterns []string, set []Option) forms.Source {
 		Err:     cmp.Or(forms.Mistake(typ, err), wrong),
 		Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 			columns := filename.Without(codec.Schema(), source.FileNameField(set...))
+			if r := probe.Specimen(t, split, columns); r != nil {
+				r.Scalar, r.Arrays = codec.Scalar(), arrays
+				return o.Open(r)
+			}
 			return newReader(split.Files, columns, codec.Scalar(), &settings{
 				ctx: t.Context(), maxLine: t.MaxLine(), sample: t.Sampled(), path: o.path, arrays: arrays, members: members, memory: t,
 				start: input.ReadAhead[lines.Block](t.Coroutine()), do: t.Do, alive: t.Alive, reject: t.Reject, long: input.RejectLong(t),

@@ -16,6 +16,7 @@ import (
 	"fletch/format/sink"
 	"fletch/format/source"
 	"fletch/internal/base/plan"
+	"fletch/internal/driver/probe"
 )
 
 // Read returns the records of the Parquet files that a pattern names: a path, a directory (all files below it) or a glob, in which ** matches
@@ -39,6 +40,9 @@ func newSource(typ reflect.Type, pattern string, set []Option) form.Source {
 	in.Open = func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 		if err != nil {
 			return nil, err
+		}
+		if r := probe.Specimen(t, split, columns); r != nil {
+			return (&options{partial: o.partial}).Open(r)
 		}
 		return newReader(&taskEnv{
 			ctx: t.Context(), start: input.ReadAhead[[]byte](t.Coroutine()), memory: newMemoryAccount(t, t.Share), footers: footers,

@@ -16,6 +16,7 @@ import (
 	"fletch/engine"
 	"fletch/format/internal/dirs"
 	"fletch/format/internal/filename"
+	"fletch/internal/base/files/provider"
 	"fletch/internal/base/plan"
 )
 
@@ -127,6 +128,9 @@ func (o *options) apply(s engine.Source[struct{}], typ reflect.Type, format owne
 		schema = s.Codec.Schema()
 	}
 	s.Open = func(t *engine.Task, split plan.Split) (_ engine.Reader, err error) {
+		if provider.HasSpecimen(t.Context()) { // its answer must hold for any directory
+			return open(t, split)
+		}
 		if split.Files, err = dirs.Choose(split.Files, o.directories, schema); err != nil {
 			return nil, err
 		}

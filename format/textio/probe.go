@@ -12,7 +12,11 @@ import (
 
 // Open implements probe.Format.
 func (*options) Open(r *probe.Request) (engine.Reader, error) {
-	return newReader(r.Context, r.Files(), probe.MaxLine, r, probe.Lazily[lines.Block]), nil
+	return newProbeReader(r), nil
+}
+
+func newProbeReader(r *probe.Request) *reader {
+	return newReader(r.Context, r.Files(), probe.MaxLine, r, probe.Lazily[lines.Block])
 }
 
 // Head is input.Head, for the users of package probe.

@@ -12,6 +12,7 @@ import (
 	"fletch/format/sink"
 	"fletch/format/source"
 	"fletch/internal/base/plan"
+	"fletch/internal/driver/probe"
 )
 
 // Read returns the lines of the files that the patterns name. Each pattern is a path, a directory (all files below it)
@@ -66,6 +67,9 @@ func newSource(op string, patterns []string, as func(*reader) engine.Reader) eng
 		Input:  input.Of(patterns, plan.CutText),
 		Verify: input.Verify,
 		Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
+			if r := probe.Specimen(t, split, nil); r != nil {
+				return as(newProbeReader(r)), nil
+			}
 			r := newReader(t.Context(), split.Files, t.MaxLine(), t, input.ReadAhead[lines.Block](t.Coroutine()))
 			r.lines.Long = input.RejectLong(t)
 			return as(r), nil

@@ -1,7 +1,7 @@
 // Package probe lets the command line use the readers of the formats without a job, and so without a Go type for the records.
 //
 // Each format implements the interfaces here on the unexported type that its options configure, in its file probe.go. With reaches that
-// type. So the formats export nothing for it, register nothing, and the linker leaves it out of jobs.
+// type. So the formats export nothing for it, and register nothing. Jobs use only Specimen.
 package probe
 
 import (
@@ -15,6 +15,7 @@ import (
 
 	"fletch/engine"
 	"fletch/format/source"
+	"fletch/internal/base/files/provider"
 	"fletch/internal/base/plan"
 	"fletch/internal/base/text/units"
 )
@@ -98,6 +99,16 @@ type Request struct {
 	Escapes bool
 
 	held atomic.Int64
+}
+
+// Specimen returns the request for a split if the task only stands for provider.WithSpecimen, and otherwise nil. Such a
+// task has nothing but its context.
+func Specimen(t *engine.Task, split plan.Split, schema *arrow.Schema) *Request {
+	if !provider.HasSpecimen(t.Context()) {
+		return nil
+	}
+	refuse := func(_ string, _ int64, _ []byte, why error) (bool, error) { return false, why }
+	return &Request{Context: t.Context(), File: split.Files[0], Schema: schema, Reject: refuse}
 }
 
 // Files returns the file as those of a split.

@@ -95,6 +95,9 @@ func OpenVersion(ctx context.Context, r plan.FileRange) (File, error) {
 // ranges would no longer hold the same records. The file may have grown, because ranges hold only records that began
 // before its listed end. If the file changes after it was opened, Close returns an error.
 func OpenRange(ctx context.Context, r plan.FileRange) (File, error) {
+	if s, ok := ctx.Value(specimenKey{}).(specimen); ok {
+		return s, nil
+	}
 	f, err := localfs.WithTimeout(r.Path, localfs.OpenTimeout, func() (File, error) { return OpenVersion(ctx, r) }, func(f File) {
 		f.Close() //nolint:errcheck // nothing was read from it
 	})
