@@ -15,8 +15,11 @@ import (
 )
 
 // checkReplaced returns an error if a job reads files from a directory that it replaces. If the job were repeated, its input would be
-// gone, unless the job writes a copy of it.
+// gone, unless the job writes a copy of it. It includes checkOwnOutputs.
 func checkReplaced(g *plan.Graph, splits map[int][]plan.Split) error {
+	if err := checkOwnOutputs(g, splits); err != nil {
+		return err
+	}
 	replaced := map[string]*plan.Node{} // by real path, with a slash
 	for _, n := range g.Sinks() {
 		if n.Sink.Mode != plan.Replace || n.WritesStdout() || strings.HasPrefix(n.Sink.Path, pathname.MemScheme) {
@@ -43,8 +46,8 @@ func checkReplaced(g *plan.Graph, splits map[int][]plan.Split) error {
 				}
 				for dir, n := range replaced {
 					if strings.HasPrefix(target, dir) {
-						return fault.Permanentf("%v: the job may not replace %s, because it reads %s there: choose another output, or add sink.CopyOf to compact it",
-							n, n.Sink.Path, f.Path)
+						return fault.Stopf("%v: the job may not replace %s, because it reads %s there: "+
+							"choose another output, or add sink.CopyOf to compact it", n, n.Sink.Path, f.Path)
 					}
 				}
 			}

@@ -2,13 +2,8 @@ package pathname
 
 import (
 	"fmt"
-	"path/filepath"
 	"strings"
 
-	"github.com/bmatcuk/doublestar/v4"
-
-	"fletch/internal/base/files/glob"
-	"fletch/internal/base/files/provider"
 	"fletch/internal/base/plan"
 )
 
@@ -29,7 +24,7 @@ func Warnings(g *plan.Graph) (warnings []string) {
 				continue
 			}
 			for _, pattern := range source.Patterns {
-				if reads(pattern, sink) {
+				if mayContain(pattern, sink) {
 					warnings = append(warnings, fmt.Sprintf("the output %s is in the input %s, so the job would read it the next time: write elsewhere, "+
 						"or name the input's files", sink.Path, pattern))
 				}
@@ -39,28 +34,9 @@ func Warnings(g *plan.Graph) (warnings []string) {
 	return warnings
 }
 
-// reads reports whether a pattern names a part of an output.
-func reads(pattern string, output *plan.Location) bool {
-	if pattern == plan.Stdio || output.Path == plan.Stdio {
-		return false
-	}
+// mayContain reports whether a pattern names something above an output, and its parts.
+func mayContain(pattern string, output *plan.Location) bool {
+	p := ParsePattern(pattern)
 	mayNameDirectories := !strings.HasSuffix(pattern, "/*") // that one usually matches files too
-	pattern, err := Absolute(pattern)
-	if err != nil {
-		return false
-	}
-	dir, err := Absolute(output.Path)
-	if err != nil || provider.SchemeOf(pattern) != provider.SchemeOf(dir) {
-		return false
-	}
-	if strings.HasPrefix(dir, strings.TrimSuffix(pattern, "/")+"/") {
-		return true
-	}
-	if !glob.Is(pattern) {
-		return false
-	}
-	if mayNameDirectories {
-		pattern = strings.TrimSuffix(pattern, "/") + "/**"
-	}
-	return doublestar.MatchUnvalidated(pattern, filepath.ToSlash(dir)+"/part-00000"+output.Suffix)
+	return p.Overlap(output) == Contains || mayNameDirectories && p.InDirectories().Overlap(output) == Contains
 }
