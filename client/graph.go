@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"fletch/internal/base/files/pathname"
 	"fletch/internal/base/plan"
+	"fletch/internal/driver/rerun"
 )
 
 // saveEvery is the most rounds of a loop that a lost worker costs.
@@ -24,10 +24,7 @@ func (s *Submission) graph() (_ *plan.Graph, warnings []string, err error) {
 				"name files that all machines see, or use fletch run (if a file is named -, write ./-)", n)
 		}
 	}
-	if finishes := g.Run != nil && g.Run.Finishes; s.Overwrite || s.Redo && !finishes {
-		g.ReplaceOutputs()
-	}
-	if g.Run, err = s.run(&g); err != nil {
+	if err := s.configureRun(&g); err != nil {
 		return nil, nil, err
 	}
 	if s.Resume && s.Checkpoints == "" && !g.HasCheckpoints() && !g.KeepsRecord() {
@@ -41,7 +38,8 @@ func (s *Submission) graph() (_ *plan.Graph, warnings []string, err error) {
 	case g.Run.Dir != "":
 		g.Checkpoints = &plan.Checkpoints{Dir: g.Run.Dir, SaveEvery: saveEvery}
 		if g.HasCheckpoints() || s.Checkpoints != "" {
-			g.Checkpoints.Resume, g.Checkpoints.Keep = s.Resume || s.RunID != "" && g.HasCheckpoints(), s.KeepCheckpoints
+			g.Checkpoints.Resume = rerun.ResumesCheckpoints(&g)
+			g.Checkpoints.Keep = s.KeepCheckpoints
 		}
 	case g.HasCheckpoints():
 		err = errors.New("the job has no output directory beside which it could keep its checkpoints: " + advice)
@@ -51,24 +49,15 @@ func (s *Submission) graph() (_ *plan.Graph, warnings []string, err error) {
 	return &g, warnings, err
 }
 
-// run returns the settings of the job's run.
-func (s *Submission) run(g *plan.Graph) (r *plan.RunSpec, err error) {
+// configureRun puts the settings of the job's run into its graph.
+func (s *Submission) configureRun(g *plan.Graph) error {
 	if err := plan.CheckRunID(s.RunID); err != nil { // a message would replace what is not UTF-8
-		return nil, fmt.Errorf("--id: %w", err)
+		return fmt.Errorf("--id: %w", err)
 	}
-	r = &plan.RunSpec{
-		ID: s.RunID, Lease: cmp.Or(s.Lease, plan.DefaultLease), Resume: s.Resume, Finishes: g.Run != nil && g.Run.Finishes, Code: s.Plugin,
-		MaxFiles: int64(s.MaxNewFiles), MaxBytes: s.MaxNewBytes, Recompute: s.Recompute, Reread: s.Reread,
-		Redo: s.Redo, Rebuild: s.Rebuild,
+	run := plan.RunSpec{
+		ID: s.RunID, Dir: s.Checkpoints, Lease: cmp.Or(s.Lease, plan.DefaultLease), Code: s.Plugin,
+		MaxFiles: int64(s.MaxNewFiles), MaxBytes: s.MaxNewBytes,
+		Resume: s.Resume, Recompute: s.Recompute, Reread: s.Reread, Redo: s.Redo, Rebuild: s.Rebuild,
 	}
-	if g.Run != nil && g.Run.TimesDir != "" {
-		r.Backdated = g.Run.Backdated
-		if r.TimesDir, err = pathname.AbsoluteDirectory(g.Run.TimesDir); err != nil {
-			return nil, err
-		}
-	}
-	if dir := cmp.Or(s.Checkpoints, g.DefaultCheckpoints()); dir != "" {
-		r.Dir, err = pathname.AbsoluteDirectory(dir)
-	}
-	return r, err
+	return rerun.Configure(g, run, s.Overwrite)
 }

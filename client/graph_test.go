@@ -27,3 +27,14 @@ func TestRedoReplacesOutputsUnlessItFinishes(t *testing.T) {
 		}
 	}
 }
+
+func TestJobThatFinishesResumesCheckpoints(t *testing.T) {
+	for _, finishes := range []bool{false, true} {
+		g := &plan.Graph{Run: &plan.RunSpec{Finishes: finishes}}
+		g.Nodes = []plan.Node{{Checkpoint: &plan.Checkpoint{}}, {Kind: plan.Sink, Sink: &plan.Location{Path: "/out/a"}}}
+		have, _, err := (&Submission{Graph: g}).graph()
+		if err != nil || have.Checkpoints.Resume != finishes {
+			t.Errorf("finishes %t: %+v: %v", finishes, have, err)
+		}
+	}
+}

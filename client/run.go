@@ -76,9 +76,9 @@ func (c *Client) submitFile(ctx context.Context, file string, s Submission) (id 
 	secrets := api.Strings(env.GetSecrets())
 	config.Env, config.Mask = append(api.Strings(env.GetVariables()), secrets...), mask.New(secrets)
 	known := upload.Known{Final: true, ProgramSum: func() (string, error) { return program, nil }}
-	command := upload.Command{Cluster: c, Config: config, Program: config.Executable, Known: known, ID: s.ID, Waiting: s.Waiting}
-	command.RunID, command.Checkpoints, command.Repairs = s.RunID, s.Checkpoints, s.Redo || s.Rebuild
-	command.Warn = func(texts ...string) { warnings.Add(texts...) }
+	command := upload.Command{Cluster: c, Config: config, Program: config.Executable, Known: known, ID: s.ID}
+	command.Runs = rerun.Command{RunID: s.RunID, Checkpoints: s.Checkpoints, Waiting: s.Waiting}
+	command.Repairs = s.Redo || s.Rebuild
 	command.Add = func(id string, job upload.Job) error {
 		s.ID, s.Graph, s.Plugin, s.Program = id, job.Graph, job.Plugin, job.Program
 		texts, err := c.Submit(ctx, s)

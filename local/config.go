@@ -104,10 +104,10 @@ type Config struct {
 	args     *[]string        // of Main, for the journal; a pointer keeps Config comparable
 	warned   *rerun.Warnings  // what warn has told the user
 
-	defaultMemory bool   // the user has not set MemoryBytes
-	ownsHeap      bool   // Main runs the job, and sets the garbage collector's limit
-	tookOver      bool   // a job of the command has found a lease expired
-	recordDir     string // see prepared.recordDir
+	defaultMemory bool // the user has not set MemoryBytes
+	ownsHeap      bool // Main runs the job, and sets the garbage collector's limit
+	tookOver      bool // a job of the command has found a lease expired
+	inspects      bool // as in rerun.Command
 }
 
 // warn tells the user at once, even with Quiet, unless the command has already done so. The warnings are kept for

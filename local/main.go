@@ -226,7 +226,12 @@ func interruptible(status status) context.Context {
 func explain(ctx context.Context, w io.Writer, job *engine.Job, config Config) error {
 	config.progress = render.NewProgress(os.Stderr, render.Display{}) // for warnings
 	defer config.progress.Done()
-	err := eachTry(ctx, job, config, func(p *prepared) error { return cmp.Or(p.explain(w), errExplained) })
+	err := eachTry(ctx, job, config, func(p *prepared) error {
+		if err := p.prepare(ctx); err != nil {
+			return err
+		}
+		return cmp.Or(p.explain(w), errExplained)
+	})
 	if errors.Is(err, errExplained) {
 		return nil
 	}

@@ -1,7 +1,6 @@
 package local
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -39,11 +38,25 @@ type prepared struct {
 	started    time.Time
 	journal    *journalFile // nil if the user wants none
 	probe      *steps.Probe
-	try        rerun.Try
-	timesDir   string   // as in plan.RunSpec
-	temporary  bool     // its checkpoint directory ends with it
-	idle       bool     // it only looks after earlier runs, and has no tasks
-	closers    []func() // release standard input, the plans of connectors, the job's resources, and that directory
+	try        plan.RunSpec // see rerun.Run
+	temporary  bool         // its checkpoint directory ends with it
+	closers    []func()     // release standard input, the plans of connectors, the job's resources, and that directory
+}
+
+// eachTry calls use for each job that a command needs: see package rerun. For a plain job, that is one call.
+func eachTry(ctx context.Context, job *engine.Job, config Config, use func(*prepared) error) error {
+	command := rerun.Command{RunID: config.RunID, Checkpoints: config.Checkpoints, Inspects: config.inspects}
+	command.Waiting = func(reason string) { config.wait("until it has ended: " + reason) }
+	return rerun.Run(ctx, command, job, func(job *engine.Job, try plan.RunSpec) error {
+		if try.Backdated { // its outputs may differ from those that Main has reported
+			config.status.outputs(job)
+		}
+		p := &prepared{config: config, job: job, id: jobid.New(job.Name()), try: try}
+		defer p.close()
+		err := use(p)
+		config.tookOver = p.config.tookOver
+		return err
+	})
 }
 
 func (p *prepared) close() {
@@ -52,47 +65,8 @@ func (p *prepared) close() {
 	}
 }
 
-// eachTry prepares the jobs that a run needs, and calls use for each of them: see package rerun.
-func eachTry(ctx context.Context, job *engine.Job, config Config, use func(*prepared) error) (err error) {
-	var timesDir string
-	if config.RunID != "" {
-		if job, timesDir, err = findTimesDir(job, config); err != nil {
-			return err
-		}
-	}
-	var own int64 // the job's time, once it has been changed
-	return rerun.Command(ctx, func(t rerun.Try) (err error) {
-		if at := cmp.Or(t.Submitted, own); at != 0 {
-			if job, err = job.At(time.Unix(0, at)); err != nil {
-				return err
-			}
-			config.status.outputs(job)
-		}
-		p := &prepared{config: config, job: job, id: jobid.New(job.Name()), try: t, timesDir: timesDir}
-		defer p.close()
-		if err = p.listAndPlan(ctx); errors.As(err, new(*plan.ResumeError)) && own == 0 {
-			own = p.graph.Submitted
-		}
-		if err != nil {
-			config.recordDir = p.recordDir()
-			return err
-		}
-		config.tookOver = config.tookOver || p.steps.TakesOver(ctx)
-		p.config.tookOver = config.tookOver
-		return use(p)
-	}, func(busy *plan.BusyError) { config.wait("until it has ended: " + busy.Error()) })
-}
-
-// recordDir returns the directory of the job's records, which later tries keep because the default may depend on the job's time.
-// It is empty if the run's time is stored, because that leads them to the directory of the first try.
-func (p *prepared) recordDir() string {
-	if p.graph == nil || p.graph.Run == nil || p.timesDir != "" {
-		return ""
-	}
-	return p.graph.Run.Dir
-}
-
-func (p *prepared) listAndPlan(ctx context.Context) (err error) {
+// prepare describes the job, lists its input, and plans it.
+func (p *prepared) prepare(ctx context.Context) (err error) {
 	if err := p.describe(); err != nil {
 		return err
 	}
@@ -159,15 +133,17 @@ func (p *prepared) describe() (err error) {
 	if p.graph, err = p.job.Graph(); err != nil {
 		return err
 	}
-	c := &p.config
 	if err := p.configure(); err != nil {
 		return err
 	}
-	resumable := p.graph.Checkpoints != nil || p.graph.KeepsRecord()
-	if c.Resume && !resumable {
-		c.Log.Warn("--resume has no effect, because the job has no Checkpoint")
+	if err := p.configureCheckpoints(); err != nil {
+		return err
 	}
-	if !resumable && !p.idle && !p.graph.OnlyNew() {
+	resumable := p.graph.Checkpoints != nil || p.graph.KeepsRecord()
+	if p.config.Resume && !resumable {
+		p.config.Log.Warn("--resume has no effect, because the job has no Checkpoint")
+	}
+	if !resumable && !p.graph.OnlyNew() {
 		return planlog.New().Check(p.graph)
 	}
 	// What is stored needs the job's time, and the versions of generated records.
@@ -179,50 +155,35 @@ func (p *prepared) describe() (err error) {
 		p.graph.Nodes[i].Given = stored.Nodes[i].Given
 	}
 	p.graph.Submitted, p.graph.Run.Code = stored.Submitted, codeVersion()
-	if p.idle { // its --id may be the time of an unnamed run, whose outputs need not be able to store a name
-		unnamed := *p.graph
-		unnamed.Run = new(*unnamed.Run)
-		unnamed.Run.ID = ""
-		return planlog.New().Check(&unnamed)
-	}
 	return planlog.New().Check(p.graph)
 }
 
 // configure puts the settings into the graph.
-func (p *prepared) configure() (err error) {
+func (p *prepared) configure() error {
 	c, g := &p.config, p.graph
 	if err := pathname.AbsoluteOutputs(g); err != nil {
 		return err
 	}
-	if c.Overwrite || c.Redo && !p.try.Finishes {
-		g.ReplaceOutputs()
-	}
 	g.Adopt, g.SplitBytes = c.Adopt, c.SplitBytes
-	g.Run = &plan.RunSpec{
+	g.Run = &p.try
+	run := plan.RunSpec{
 		ID:        c.RunID,
+		Dir:       c.Checkpoints,
 		Lease:     c.Lease,
 		Resume:    c.Resume,
-		Finishes:  p.try.Finishes,
 		MaxFiles:  int64(c.MaxNewFiles),
 		MaxBytes:  c.MaxNewBytes,
 		Recompute: c.Recompute,
 		Reread:    c.Reread,
-		Dir:       cmp.Or(c.recordDir, g.DefaultCheckpoints()),
-		TimesDir:  p.timesDir,
-		Backdated: p.try.Submitted != 0,
 		Redo:      c.Redo,
 		Rebuild:   c.Rebuild,
 	}
-	if c.Checkpoints != "" {
-		if g.Run.Dir, err = pathname.AbsoluteDirectory(c.Checkpoints); err != nil {
-			return err
-		}
-	}
-	if p.idle && g.Run.Dir == "" { // it needs no temporary checkpoints
-		return nil
-	}
-	if g.HasCheckpoints() || c.Checkpoints != "" {
-		g.Checkpoints = &plan.Checkpoints{Resume: c.Resume || g.HasCheckpoints() && (c.RunID != "" || p.try.Finishes), Keep: c.KeepCheckpoints}
+	return rerun.Configure(g, run, c.Overwrite)
+}
+
+func (p *prepared) configureCheckpoints() (err error) {
+	if g := p.graph; g.HasCheckpoints() || p.config.Checkpoints != "" {
+		g.Checkpoints = &plan.Checkpoints{Resume: rerun.ResumesCheckpoints(g), Keep: p.config.KeepCheckpoints}
 		g.Checkpoints.Dir, err = p.checkpointDir()
 	}
 	return err

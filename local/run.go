@@ -40,14 +40,16 @@ func run(ctx context.Context, job *engine.Job, config Config, onProgress func(re
 	watch, stopWatching := watchStores(ctx, config.Log)
 	defer stopWatching()
 
-	// Usually there is one try. If an earlier run crashed while it committed, a first try finishes that commit.
 	var out report.Job
 	err = eachTry(ctx, job, config, func(p *prepared) (err error) {
+		if err := p.prepare(ctx); err != nil {
+			return err
+		}
 		p.storeWatch, p.onProgress = watch, onProgress
 		out, err = withError(p.run(ctx))
-		if p.try.Finishes && err == nil {
-			p.config.warn(out.Warnings...)
-			out = report.Job{} // the caller wants the report of its own job
+		if p.try.Finishes && err == nil { // the caller wants the report of its own job, which comes next
+			config.warn(out.Warnings...)
+			out = report.Job{}
 		}
 		return err
 	})
@@ -61,6 +63,7 @@ func (p *prepared) run(ctx context.Context) (out report.Job, err error) {
 		return report.Job{}, err
 	}
 	defer func() { err = errors.Join(err, p.journal.close()) }()
+	p.config.tookOver = p.config.tookOver || p.steps.TakesOver(ctx)
 	unlock, err := p.lockCheckpoints()
 	if err != nil {
 		return report.Job{}, err

@@ -3,14 +3,12 @@ package local
 import (
 	"context"
 	"errors"
-	"time"
 
 	"fletch/engine"
 	"fletch/fault"
-	"fletch/internal/base/coord/jobid"
 	"fletch/internal/base/plan"
 	"fletch/internal/driver/commit/steps"
-	"fletch/internal/driver/rerun"
+	"fletch/internal/driver/control/planlog"
 	"fletch/report"
 )
 
@@ -18,7 +16,7 @@ import (
 // describes only that run, if there is one, with its inputs and files. It changes nothing, and may be called while the
 // job is running. An output that can't be read is no error, but is in the result's Errors.
 func Runs(ctx context.Context, job *engine.Job, config Config) (out report.Runs, err error) {
-	err = withSteps(job, config, func(s *steps.Job) (err error) {
+	err = withSteps(ctx, job, config, func(s *steps.Job) (err error) {
 		out, err = s.Runs(ctx)
 		return err
 	})
@@ -29,7 +27,7 @@ func Runs(ctx context.Context, job *engine.Job, config Config) (out report.Runs,
 // path or a URL. It may have moved, or be gone.
 func FindRuns(ctx context.Context, job *engine.Job, config Config, file string) (out report.Runs, err error) {
 	config.RunID = ""
-	err = withSteps(job, config, func(s *steps.Job) (err error) {
+	err = withSteps(ctx, job, config, func(s *steps.Job) (err error) {
 		out, err = s.Find(ctx, file)
 		return err
 	})
@@ -42,7 +40,7 @@ func FindRuns(ctx context.Context, job *engine.Job, config Config, file string) 
 func Abandon(
 	ctx context.Context, job *engine.Job, config Config, confirm func(question string) bool,
 ) (out report.Abandoned, err error) {
-	err = withSteps(job, config, func(s *steps.Job) (err error) {
+	err = withSteps(ctx, job, config, func(s *steps.Job) (err error) {
 		out, err = s.Abandon(ctx, confirm)
 		return err
 	})
@@ -55,7 +53,7 @@ func Abandon(
 
 // withSteps prepares a job as a try does, without listing it. If use asks for the time of an earlier try, it is called
 // again with a job that has this time.
-func withSteps(job *engine.Job, config Config, use func(*steps.Job) error) error {
+func withSteps(ctx context.Context, job *engine.Job, config Config, use func(*steps.Job) error) error {
 	// The caller may pass the settings of a run. Those that choose its input or its commits don't apply.
 	config.Redo, config.Rebuild, config.Recompute, config.Resume = false, false, false, false
 	config.Adopt, config.Reread, config.MaxNewFiles, config.MaxNewBytes = false, false, 0, 0
@@ -63,20 +61,32 @@ func withSteps(job *engine.Job, config Config, use func(*steps.Job) error) error
 	if err != nil {
 		return fault.WithClass(fault.Permanent, err)
 	}
-	job, timesDir, err := findTimesDir(job, config)
-	for try := (rerun.Try{}); err == nil; {
-		p := &prepared{config: config, job: job, id: jobid.New(job.Name()), try: try, timesDir: timesDir, idle: true}
-		if err = p.describe(); err == nil {
-			p.openSteps()
-			err = use(p.steps)
+	config.inspects = true
+	return eachTry(ctx, job, config, func(p *prepared) error {
+		if err := p.describeIdle(); err != nil {
+			return err
 		}
-		p.close()
-		resume, _ := errors.AsType[*plan.ResumeError](err)
-		if resume == nil || resume.Submitted == try.Submitted {
-			break
-		}
-		try.Submitted, config.recordDir = resume.Submitted, p.recordDir()
-		job, err = job.At(time.Unix(0, try.Submitted))
+		p.openSteps()
+		return use(p.steps)
+	})
+}
+
+// describeIdle is describe for a job that runs no tasks.
+func (p *prepared) describeIdle() (err error) {
+	if p.graph, err = p.job.Submission(); err != nil {
+		return err
 	}
-	return err
+	if err := p.configure(); err != nil {
+		return err
+	}
+	p.graph.Run.Code = codeVersion()
+	if p.graph.Run.Dir != "" { // it needs no temporary checkpoints
+		if err := p.configureCheckpoints(); err != nil {
+			return err
+		}
+	}
+	unnamed := *p.graph // its --id may be the time of an unnamed run, whose outputs need not be able to store a name
+	unnamed.Run = new(*unnamed.Run)
+	unnamed.Run.ID = ""
+	return planlog.New().Check(&unnamed)
 }

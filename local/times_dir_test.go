@@ -24,6 +24,7 @@ type stamped struct {
 	dir    string
 	layout string
 	err    error // of its task
+	since  int   // the first year in which it can be declared
 }
 
 func newStamped(t *testing.T) *stamped {
@@ -32,6 +33,9 @@ func newStamped(t *testing.T) *stamped {
 
 func (s *stamped) declare([]string) (*engine.Job, error) {
 	job := engine.NewJob("stamped")
+	if job.Submitted().Year() < s.since {
+		return nil, errors.New("the file of that day is missing")
+	}
 	lines := pass(engine.FromSlice(job, []string{"a"}), func(string) error { return s.err })
 	textio.Write(lines, s.dir+job.Submitted().Format(s.layout))
 	return job, nil
@@ -126,7 +130,7 @@ func TestStampedRunWithoutStoredTime(t *testing.T) {
 func TestStampedWithUnusableTimes(t *testing.T) {
 	s, config := newStamped(t), local.Config{RunID: "first"}
 	s.fail(2020, config)
-	for _, text := range []string{"{", `{"format":2}`, `{"format":1,"runs":[{}]}`} {
+	for _, text := range []string{"{", `{"format":3}`, `{"format":1,"runs":[{}]}`} {
 		if err := os.WriteFile(s.removeTimes(s.dir), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -152,12 +156,47 @@ func TestFixedPathStoresNoTime(t *testing.T) {
 	}
 }
 
-func TestStampedWithoutDeclare(t *testing.T) {
-	job, _ := newStamped(t).declare(nil)
-	done, err := local.Run(t.Context(), job, local.Config{RunID: "first"})
-	if err != nil || len(done.Warnings) != 1 || !strings.Contains(done.Warnings[0], "engine.Declare") {
-		t.Errorf("%q: %v", done.Warnings, err)
+// stop checks that a try stops with some advice, and has written nothing.
+func (s *stamped) stop(err error, advice string) {
+	s.t.Helper()
+	faulttest.Want(s.t, err, fault.Permanent, advice)
+	if files, _ := filepath.Glob(s.dir + "/*"); !fault.IsStop(err) || len(files) > 0 {
+		s.t.Errorf("the job leaves %v: %v", files, err)
 	}
+}
+
+func TestStampedWithoutDeclare(t *testing.T) {
+	s := newStamped(t)
+	job, _ := s.declare(nil)
+	_, err := local.Run(t.Context(), job, local.Config{RunID: "first"})
+	s.stop(err, "engine.Declare")
+}
+
+func TestStampedThatFailsAtOtherTimes(t *testing.T) {
+	s, config := newStamped(t), local.Config{RunID: "first"}
+	s.since = 2020
+	_, err := s.try(2020, config)
+	s.stop(err, "--checkpoints")
+	job, _ := engine.DeclareAt(s.declare, nil, time.Date(2020, 12, 31, 0, 0, 0, 0, time.UTC))
+	if _, err := local.Runs(t.Context(), job, config); err != nil {
+		t.Errorf("the runs can't be listed: %v", err)
+	}
+	config.Checkpoints = t.TempDir()
+	s.fail(2020, config)
+	s.succeed(2021, config, "2020")
+	s.succeed(2022, config, "2020")
+}
+
+func TestStampedWithNoPlaceForTimes(t *testing.T) {
+	s, config := newStamped(t), local.Config{RunID: "first", Checkpoints: filepath.Join(t.TempDir(), "file")}
+	if err := os.WriteFile(config.Checkpoints, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	_, err := s.try(2020, config)
+	s.stop(err, "a writable directory")
+	config.Checkpoints = t.TempDir()
+	s.succeed(2020, config, "2020")
+	s.succeed(2021, config, "2020")
 }
 
 func TestStampedJobKeepsItsVariables(t *testing.T) {

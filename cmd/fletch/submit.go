@@ -152,12 +152,9 @@ func (s *submitter) uploadCommand(ctx context.Context, stderr io.Writer, cluster
 		s.Waiting = func(reason string) { say("waiting: %s\n", reason) }
 	}
 	return &upload.Command{
-		Cluster:     cluster,
-		RunID:       s.RunID,
-		Checkpoints: s.Checkpoints,
-		Repairs:     s.Redo || s.Rebuild,
-		Waiting:     s.Waiting,
-		Warn:        func(warnings ...string) { s.viewer.warn(stderr, warnings) },
+		Cluster: cluster,
+		Runs:    rerun.Command{RunID: s.RunID, Checkpoints: s.Checkpoints, Waiting: s.Waiting},
+		Repairs: s.Redo || s.Rebuild,
 		Add: func(id string, job upload.Job) error {
 			s.ID, s.Graph, s.Plugin, s.Program = id, job.Graph, job.Plugin, job.Program
 			warnings, err := cluster.Submit(ctx, s.Submission)

@@ -1,8 +1,10 @@
-// Package rerun makes the jobs that one command needs. Usually that is one. But the list step may find that the job has to wait for another one,
-// be made with the time of an earlier try, or finish an earlier run first. Package local and the clients of a cluster share this loop.
+// Package rerun makes the jobs that one command needs. Usually that is one. But the list step may find that the job has
+// to wait for another one, be made with the time of an earlier try, or finish an earlier run first. Package local and
+// the clients of a cluster share this code.
 package rerun
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,58 +15,96 @@ import (
 	"fletch/internal/base/plan"
 )
 
-// Try says how to make a job.
-type Try struct {
-	Submitted int64 // as in plan.Graph; zero is the command's own time
-	Finishes  bool  // as in plan.RunSpec
+// Job is a job that can be made again with another time. Its methods are those of engine.Job.
+type Job[J any] interface {
+	UsesTime() bool
+	Submission() (*plan.Graph, error)
+	At(submitted time.Time) (J, error)
+	Match(submitted *plan.Graph) error
 }
 
-// Command calls job until the command's own job has ended, and returns its error. If a Try finishes an earlier run, job must wait for its end,
-// and return an error of the class fault.Permanent if it has failed.
-// waiting is called when there is a new job to wait for.
-func Command(ctx context.Context, job func(Try) error, waiting func(*plan.BusyError)) error {
-	var t Try
+// Command has the settings of a command that decide which jobs it needs.
+type Command struct {
+	// RunID and Checkpoints are the user's --id and --checkpoints. They may be empty.
+	RunID, Checkpoints string
+	// Inspects says that the command only looks after earlier runs. It neither waits for them nor finishes them.
+	Inspects bool
+	// Waiting is told when there is a new job to wait for. It may be nil.
+	Waiting func(reason string)
+}
+
+// Run calls do until the command's own job has ended, and returns its error. For a plain job, that is one call. try has
+// the settings that Run chooses: see Configure. If try.Finishes is set, do must wait for the end of the job, and return
+// an error of the class fault.Permanent if it has failed.
+func Run[J Job[J]](ctx context.Context, c Command, job J, do func(job J, try plan.RunSpec) error) (err error) {
+	var timesDir string
+	if (c.RunID != "" || c.Inspects) && job.UsesTime() {
+		job, timesDir, err = findTimesDir(job, c.Checkpoints)
+		switch {
+		case err != nil && ctx.Err() != nil:
+			return fault.WithClass(fault.Cancelled, context.Cause(ctx))
+		case c.Inspects && fault.IsStop(err): // then no run has stored its time
+		case err != nil:
+			return err
+		}
+	}
+	var own *plan.Graph // with the command's time, once the job has had another one
+	return c.repeat(ctx, func(t try) (err error) {
+		if t.submitted != 0 && own == nil {
+			own, err = job.Submission()
+		}
+		timed := job
+		if own != nil {
+			timed, err = job.At(time.Unix(0, cmp.Or(t.submitted, own.Submitted)))
+		}
+		if err != nil {
+			return err
+		}
+		return do(timed, plan.RunSpec{TimesDir: timesDir, Backdated: t.submitted != 0, Finishes: t.finishes})
+	})
+}
+
+// try says how to make a job.
+type try struct {
+	submitted int64 // as in plan.Graph; zero is the command's own time
+	finishes  bool  // as in plan.RunSpec
+}
+
+// repeat chooses each try by the error of the one before it.
+func (c Command) repeat(ctx context.Context, do func(try) error) error {
+	var t try
 	var awaited string
 	var refused bool // a job has failed to finish an earlier run
 	pauses := backoff.Backoff{First: 100 * time.Millisecond, Max: 5 * time.Second}
 	for {
-		err := job(t)
+		err := do(t)
 		resume, _ := errors.AsType[*plan.ResumeError](err)
 		busy, _ := errors.AsType[*plan.BusyError](err)
 		switch {
-		case resume != nil && resume.Submitted != t.Submitted:
-			t.Submitted = resume.Submitted
+		case resume != nil && resume.Submitted != t.submitted:
+			t.submitted = resume.Submitted
+		case c.Inspects:
+			return err
 		case busy != nil:
-			if busy.Job != awaited {
+			if busy.Job != awaited && c.Waiting != nil {
 				awaited = busy.Job
-				waiting(busy)
+				c.Waiting(busy.Error())
 			}
-			if t = (Try{}); pauses.Wait(ctx) != nil {
+			if pauses.Wait(ctx) != nil {
 				return fault.WithClass(fault.Cancelled, context.Cause(ctx))
 			}
-		case errors.As(err, new(*plan.UnfinishedError)) && !t.Finishes:
-			t.Finishes = true // it keeps the time, because that may have led to the other run's record
-		case !t.Finishes:
+			t = try{}
+		case errors.As(err, new(*plan.UnfinishedError)) && !t.finishes:
+			t.finishes = true // it keeps the time, because that may have led to the other run's record
+		case !t.finishes:
 			return err
-		case err != nil && !refused && fault.ClassOf(err) == fault.Permanent: // it may have found that an output has to be computed again
-			t, refused = Try{}, true
-		case err != nil:
-			return fmt.Errorf("finish the commit of an earlier run: %w", err)
+		case err == nil:
+			t = try{}
+		case !refused && fault.ClassOf(err) == fault.Permanent: // an output may have to be computed again
+			t = try{}
+			refused = true
 		default:
-			t = Try{}
+			return fmt.Errorf("finish the commit of an earlier run: %w", err)
 		}
 	}
-}
-
-// CheckRepair returns an error if the flags of a repair are wrong for any job, so that a command need not build one.
-func CheckRepair(runID string, redo, rebuild bool) error {
-	switch {
-	case redo && rebuild:
-		return errors.New("--redo replaces the rows of one run, and --rebuild those of all: choose one of them")
-	case redo && runID == "":
-		return errors.New("--redo needs the name of a run (--id, or FLETCH_RUN_ID): fletch runs list shows the names")
-	case rebuild && runID == "":
-		return errors.New("--rebuild needs a new name for its run (--id, or FLETCH_RUN_ID)")
-	}
-	return nil
 }

@@ -3,6 +3,7 @@ package rerun
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 
@@ -30,11 +31,12 @@ func TestCommand(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			got, results := "", c.results
-			err := Command(t.Context(), func(try Try) (err error) {
-				got += fmt.Sprint(try, " ")
+			command := Command{Waiting: func(reason string) { got += strings.Fields(reason)[1] + " " }}
+			err := command.repeat(t.Context(), func(next try) (err error) {
+				got += fmt.Sprint(next, " ")
 				err, results = results[0], results[1:]
 				return err
-			}, func(busy *plan.BusyError) { got += busy.Job + " " })
+			})
 			if got += fmt.Sprint(err); got != c.want {
 				t.Errorf("%q, want %q", got, c.want)
 			}

@@ -1,11 +1,13 @@
 package rerun
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
 	"strings"
 	"time"
 
+	"fletch/fault"
+	"fletch/internal/base/files/pathname"
 	"fletch/internal/base/plan"
 )
 
@@ -13,29 +15,56 @@ import (
 // year to the weekday and the nanosecond. It is long, so that a job's function which touches files finds no real ones.
 const probeAge = (25*365+140)*24*time.Hour + 12*time.Hour + 31*time.Minute + 31_555_555_555
 
-// TimesDir returns the plan.RunSpec.TimesDir of a named run whose job has asked for its time. checkpoints is the user's
-// setting, and may be empty. earlier makes the job's graph again, as if it had been submitted that much earlier.
-// Outputs must be absolute. The warnings say why a retry may write to other outputs.
-func TimesDir(
-	g *plan.Graph, checkpoints string, earlier func(time.Duration) (*plan.Graph, error),
-) (dir string, warnings []string) {
-	other, err := earlier(probeAge)
+// findTimesDir returns the plan.RunSpec.TimesDir of a job that has asked for its time, and the job to run in its place.
+// If the paths of the outputs may depend on the time, and no directory is known not to, the error is a stop: a retry
+// would find no trace of the run, and write its records again. checkpoints may be empty.
+func findTimesDir[J Job[J]](job J, checkpoints string) (_ J, dir string, _ error) {
+	g, err := job.Submission()
 	if err != nil {
-		const text = "if an output's path depends on job.Submitted(), a retry of this run writes its records again, " +
-			"because the job can't be made with another time: %v"
-		return "", []string{fmt.Sprintf(text, err)}
+		return job, "", err
 	}
-	if slices.EqualFunc(g.Sinks(), other.Sinks(), func(a, b *plan.Node) bool { return a.Sink.Path == b.Sink.Path }) {
-		return "", nil
+	job, earlier, probeErr := probe(job, g)
+	if err := pathname.AbsoluteOutputs(g); err != nil {
+		return job, "", err
 	}
-	if checkpoints != "" {
-		return checkpoints, nil
+	samePath := func(a, b *plan.Node) bool { return a.Sink.Path == b.Sink.Path }
+	const advice = "name a directory for the times of the job's runs (--checkpoints), and keep it for every run"
+	switch {
+	case probeErr == nil && slices.EqualFunc(g.Sinks(), earlier.Sinks(), samePath):
+		return job, "", nil
+	case checkpoints != "":
+		dir, err = pathname.AbsoluteDirectory(checkpoints)
+		return job, dir, err
+	case probeErr != nil:
+		return job, "", fault.Stopf("a retry may not find this run, because an output's path may depend on "+
+			"job.Submitted(): %s. The job can't be made with another time to check that: %v", advice, probeErr)
 	}
-	if dir = commonParent(firstPath(g), firstPath(other)); dir == "" {
-		return "", []string{"an output's name depends on job.Submitted(), so a retry of this run writes its records " +
-			"again: name a directory for the run's time (--checkpoints)"}
+	if dir = commonParent(firstPath(g), firstPath(earlier)); dir == "" {
+		return job, "", fault.Stopf("a retry would not find this run, because an output's name depends on "+
+			"job.Submitted(): %s", advice)
 	}
-	return dir, nil
+	return job, dir, nil
+}
+
+// probe returns the graph that a job would have had earlier. Even with an error, it returns a job that matches g. That
+// job is made last, because its function may leave the time in variables that its operators read.
+func probe[J Job[J]](job J, g *plan.Graph) (_ J, earlier *plan.Graph, _ error) {
+	submitted := time.Unix(0, g.Submitted)
+	other, err := job.At(submitted.Add(-probeAge))
+	if err == nil {
+		earlier, err = other.Submission()
+	}
+	if err == nil {
+		err = pathname.AbsoluteOutputs(earlier)
+	}
+	restored, restoreErr := job.At(submitted)
+	if restoreErr == nil {
+		restoreErr = restored.Match(g)
+	}
+	if restoreErr != nil {
+		return job, nil, cmp.Or(err, restoreErr)
+	}
+	return restored, earlier, err
 }
 
 // firstPath returns the path of the first output of files, or else of the first table. It is empty if there is neither.

@@ -25,21 +25,16 @@ type Command struct {
 	Program string
 	Known   Known
 	// ID is the ID of the command's own job. Default: a new one for each try.
-	ID string
-	// RunID and Checkpoints are as in client.Submission.
-	RunID, Checkpoints string
+	ID   string
+	Runs rerun.Command
 	// Repairs says that the command has --redo or --rebuild. It joins no job, because that may have the faulty code.
 	Repairs bool
-	// Warn gets warnings for people. It is needed only with a RunID.
-	Warn func(warnings ...string)
 	// Add submits a job.
 	Add func(id string, job Job) error
-	// Await waits for a job that finishes an earlier run, and returns an error unless it has succeeded: see rerun.Command.
+	// Await waits for a job that finishes an earlier run, and returns an error unless it has succeeded: see rerun.Run.
 	Await func(id string) error
 	// Join reports whether the cluster has a job with this ID that is a try of the command's run and has not ended.
 	Join func(id string) bool
-	// Waiting is told for people which job the command waits for. It may be nil.
-	Waiting func(reason string)
 }
 
 // Submit sends the plugin and the program, and returns the ID of the job that it has added or joined. With an error, it
@@ -54,67 +49,33 @@ func (c *Command) Submit(ctx context.Context) (id string, err error) {
 	if err != nil {
 		return "", err
 	}
-	timesDir := c.timesDir(ctx, sent.Description)
-	err = rerun.Command(ctx, func(t rerun.Try) error {
-		job, err := c.jobOf(ctx, sent, t, timesDir)
-		if err != nil {
-			return err
-		}
-		if id = c.ID; id == "" || t.Finishes {
+	again := c.Config
+	again.Stderr = nil // until the first try, so that the probe of the job's time prints nothing
+	first := described{own: sent.Description, now: sent.Description}
+	first.describe = func(submitted int64) (*describe.Description, error) {
+		again.Submitted = submitted
+		return describe.Job(ctx, again)
+	}
+	err = rerun.Run(ctx, c.Runs, first, func(d described, try plan.RunSpec) error {
+		again.Stderr = c.Config.Stderr
+		job := Job{Description: new(*d.now), Plugin: sent.Plugin, Program: sent.Program}
+		job.Graph = new(*job.Graph)
+		job.Graph.Run = &try // the client adds the other settings
+		if id = c.ID; id == "" || try.Finishes {
 			id = jobid.New(job.Graph.Job)
 		}
-		err = c.add(ctx, id, job)
+		err := c.add(ctx, id, job)
 		switch busy, is := errors.AsType[*plan.BusyError](err); {
-		case is && busy.Same && !t.Finishes && !c.Repairs && c.Join(busy.Job):
+		case is && busy.Same && !try.Finishes && !c.Repairs && c.Join(busy.Job):
 			id, err = busy.Job, nil
 		case is:
 			id = ""
-		case err == nil && t.Finishes:
+		case err == nil && try.Finishes:
 			err = c.Await(id)
 		}
 		return err
-	}, func(busy *plan.BusyError) {
-		if c.Waiting != nil {
-			c.Waiting(busy.Error())
-		}
 	})
 	return id, explainMissingInput(ctx, err)
-}
-
-// timesDir returns the plan.RunSpec.TimesDir of the command's jobs. It may be relative.
-func (c *Command) timesDir(ctx context.Context, job *describe.Description) string {
-	if c.RunID == "" || !job.UsesTime {
-		return ""
-	}
-	dir, warnings := rerun.TimesDir(job.Graph, c.Checkpoints, func(age time.Duration) (*plan.Graph, error) {
-		config := c.Config
-		config.Submitted, config.Stderr = job.Graph.Submitted-int64(age), nil
-		earlier, err := describe.Job(ctx, config)
-		if err != nil {
-			return nil, err
-		}
-		return earlier.Graph, nil
-	})
-	if ctx.Err() == nil {
-		c.Warn(warnings...)
-	}
-	return dir
-}
-
-// jobOf returns the job for a try.
-func (c *Command) jobOf(ctx context.Context, job Job, t rerun.Try, timesDir string) (_ Job, err error) {
-	if t.Submitted != 0 {
-		config := c.Config
-		config.Submitted = t.Submitted
-		if job.Description, err = describe.Job(ctx, config); err != nil {
-			return job, &DescribeError{err}
-		}
-	}
-	job.Description = new(*job.Description)
-	job.Graph = new(*job.Graph)
-	// The client fills in the rest.
-	job.Graph.Run = &plan.RunSpec{Finishes: t.Finishes, TimesDir: timesDir, Backdated: t.Submitted != 0}
-	return job, nil
 }
 
 // add submits a job, and sends its files again if the cluster has lost them.
@@ -134,3 +95,25 @@ func (c *Command) add(ctx context.Context, id string, job Job) error {
 		}
 	}
 }
+
+// described is a rerun.Job whose function runs in other processes.
+type described struct {
+	own, now *describe.Description // with the command's time, and with this job's
+	describe func(submitted int64) (*describe.Description, error)
+}
+
+func (d described) UsesTime() bool { return d.now.UsesTime }
+
+func (d described) Submission() (*plan.Graph, error) { return d.now.Graph, nil }
+
+func (d described) At(submitted time.Time) (_ described, err error) {
+	if submitted.UnixNano() == d.own.Graph.Submitted {
+		d.now = d.own
+	} else if d.now, err = d.describe(submitted.UnixNano()); err != nil {
+		return d, &DescribeError{err}
+	}
+	return d, nil
+}
+
+// Match has nothing to check, because At keeps the description with the command's time.
+func (described) Match(*plan.Graph) error { return nil }

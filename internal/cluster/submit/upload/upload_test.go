@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -20,6 +21,7 @@ import (
 	"fletch/internal/cluster/api"
 	"fletch/internal/cluster/plugins"
 	"fletch/internal/cluster/submit/describe"
+	"fletch/internal/driver/rerun"
 )
 
 func TestMain(m *testing.M) {
@@ -88,7 +90,7 @@ func TestRepairJoinsNoJob(t *testing.T) {
 			Repairs: repairs,
 			Add:     func(string, Job) error { return busy },
 			Join:    func(string) bool { return true },
-			Waiting: func(string) { busy = nil },
+			Runs:    rerun.Command{Waiting: func(string) { busy = nil }},
 		}
 		if id, err := command.Submit(t.Context()); err != nil || id != want {
 			t.Errorf("the command follows job %s, want %s: %v", id, want, err)
@@ -160,16 +162,24 @@ func TestPackedFile(t *testing.T) {
 	}
 }
 
-// TestOnlyJobsWithTimeAreDescribedAgain has no program, so each attempt to describe the job causes a warning.
-func TestOnlyJobsWithTimeAreDescribedAgain(t *testing.T) {
-	g := &plan.Graph{Nodes: []plan.Node{{Kind: plan.Sink, Sink: &plan.Location{Path: "/out/v2"}}}}
-	for _, usesTime := range []bool{false, true} {
-		command := Command{RunID: "monday", Program: "/proc/self/exe", Config: describe.Config{Executable: filepath.Join(t.TempDir(), "missing")}}
-		described := false
-		command.Warn = func(warnings ...string) { described = len(warnings) > 0 }
-		command.timesDir(t.Context(), &describe.Description{Graph: g, UsesTime: usesTime})
-		if described != usesTime {
-			t.Errorf("uses its time: %t, described again: %t", usesTime, described)
+func TestJobIsDescribedOnlyWithOtherTimes(t *testing.T) {
+	for usesTime, want := range map[bool]int{false: 1, true: 2} { // for the earlier try, and for the probe
+		at := func(submitted int64) *describe.Description {
+			return &describe.Description{Graph: &plan.Graph{Submitted: submitted}, UsesTime: usesTime}
+		}
+		calls := 0
+		job := described{own: at(9), now: at(9), describe: func(submitted int64) (*describe.Description, error) {
+			calls++
+			return at(submitted), nil
+		}}
+		results := []error{&plan.ResumeError{Submitted: 7}, &plan.BusyError{}, nil}
+		var times []int64
+		err := rerun.Run(t.Context(), rerun.Command{RunID: "monday"}, job, func(d described, _ plan.RunSpec) error {
+			times = append(times, d.now.Graph.Submitted)
+			return results[len(times)-1]
+		})
+		if err != nil || calls != want || !slices.Equal(times, []int64{9, 7, 9}) {
+			t.Errorf("uses its time: %t, described %d times, tried at %v: %v", usesTime, calls, times, err)
 		}
 	}
 }

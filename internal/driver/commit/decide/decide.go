@@ -113,7 +113,7 @@ func (d *Decision) Sinks(g *plan.Graph, a Action) []*plan.Node {
 }
 
 // Decide decides what a job does. What it has to list depends on that, so the caller asks twice: without Facts.Listing,
-// and then with it. The error is a stop, or one that rerun.Command acts on.
+// and then with it. The error is a stop, or one that rerun.Run acts on.
 func Decide(facts Facts) (Decision, error) {
 	d := &decider{facts: facts, graph: facts.Graph, spec: facts.Graph.Run, sinks: runs.Sinks(facts.Graph)}
 	d.Actions, d.Updates, d.Ranges = map[int]Action{}, map[int]*plan.Update{}, map[int]Range{}

@@ -20,7 +20,7 @@ import (
 // of its outputs depend on its time, because a retry can't find its record or its ledgers until it has that time.
 type runTimes struct {
 	Format int       `json:"format"`
-	Runs   []runTime `json:"runs"` // in the order of their first tries
+	Runs   []runTime `json:"runs"` // in the order of their first tries; none expires
 }
 
 type runTime struct {
@@ -29,18 +29,16 @@ type runTime struct {
 }
 
 const (
-	timesFormat   = 1
+	timesFormat   = 2                // format 1 is the same, but its writers would drop all but the last 2,000 runs
 	timesPrefix   = ".fletch-times." // the dot hides the file from readers of the directory
-	maxTimes      = 2000
-	maxTimesBytes = 1 << 20
 	maxTimesSwaps = 50
 )
 
 var errTimesDamaged = errors.New("the times of the job's runs can't be read")
 
 // KeepTime stores the time of a run's first try in plan.RunSpec.TimesDir, if the job has one. If the job is a later try
-// with another time, the error is a *plan.ResumeError. The job that is then made with the stored time gets a warning,
-// and so does one that may not use the directory.
+// with another time, the error is a *plan.ResumeError. The job that is then made with the stored time gets a warning.
+// One that may not use the directory stops.
 func (j *Job) KeepTime(ctx context.Context) (warnings []string, err error) {
 	if run := j.Graph.Run; run.TimesDir == "" || run.Finishes {
 		return nil, nil
@@ -56,9 +54,8 @@ func (j *Job) KeepTime(ctx context.Context) (warnings []string, err error) {
 	case errors.Is(err, errTimesDamaged):
 		return nil, fault.WithClass(fault.Permanent, err)
 	case err != nil && fault.ClassOf(err) == fault.Permanent:
-		const text = "an output's path depends on job.Submitted(), and the run's time can't be stored, so a retry " +
-			"writes its records again: name a directory for it (--checkpoints): %v"
-		return []string{fmt.Sprintf(text, err)}, nil
+		return nil, fault.Stopf("a retry may not find this run, because an output's path may depend on "+
+			"job.Submitted(), and the run's time can't be stored: name a writable directory (--checkpoints): %w", err)
 	case err != nil:
 		return nil, fmt.Errorf("store the time of the run: %w", err)
 	case first != j.Graph.Submitted:
@@ -92,7 +89,6 @@ func (j *Job) firstTime(ctx context.Context) (int64, error) {
 	switch i := slices.IndexFunc(times.Runs, func(r runTime) bool { return r.Run == own.Run }); {
 	case i < 0:
 		times.Runs = append(times.Runs, own)
-		times.Runs = times.Runs[max(len(times.Runs)-maxTimes, 0):]
 	case times.Runs[i] == own:
 		return own.Submitted, folder.Sync() // the try that wrote the file may have died before it was durable
 	case g.Run.Backdated: // the run's record has an earlier try, which stored no time
@@ -111,15 +107,13 @@ func parseTimes(text []byte) (times runTimes, err error) {
 	if len(text) == 0 {
 		return runTimes{Format: timesFormat}, nil
 	}
-	if len(text) > maxTimesBytes {
-		return times, fmt.Errorf("it has more than %d bytes", maxTimesBytes)
-	}
 	if err := json.Unmarshal(text, &times); err != nil {
 		return times, err
 	}
-	if times.Format != timesFormat {
-		return times, fmt.Errorf("it has format %d, and this version of Fletch knows only %d", times.Format, timesFormat)
+	if times.Format < 1 || times.Format > timesFormat {
+		return times, fmt.Errorf("it has format %d, which this version of Fletch does not know", times.Format)
 	}
+	times.Format = timesFormat
 	if slices.ContainsFunc(times.Runs, func(r runTime) bool { return r.Submitted == 0 }) {
 		return times, errors.New("it has a run without a time")
 	}

@@ -1,10 +1,11 @@
 package steps
 
 import (
-	"encoding/json"
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
+	"strings"
 	"testing"
 
 	"fletch/internal/base/plan"
@@ -14,32 +15,26 @@ func jobWithTimes(dir string) *Job {
 	return &Job{Graph: &plan.Graph{Job: "job", Submitted: 2, Run: &plan.RunSpec{ID: "monday", TimesDir: dir}}}
 }
 
-func TestTimesAreBounded(t *testing.T) {
+func TestTimesNeverExpire(t *testing.T) {
 	j := jobWithTimes(t.TempDir())
 	file := filepath.Join(j.Graph.Run.TimesDir, timesPrefix+timesHash("job"))
-	full, _ := json.Marshal(runTimes{timesFormat, slices.Repeat([]runTime{{"other", 1}}, maxTimes)})
-	if err := os.WriteFile(file, full, 0o600); err != nil {
+	const others = 30_000
+	oldest := fmt.Sprintf(`{"run":%q,"submitted":1}`, timesHash("sunday/"))
+	rest := strings.Repeat(`,{"run":"0123456789abcdef01234567","submitted":1}`, others)
+	if err := os.WriteFile(file, []byte(`{"format":1,"runs":[`+oldest+rest+`]}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for _, j.ReadOnly = range []bool{true, false} {
 		_, err := j.KeepTime(t.Context())
 		text, _ := os.ReadFile(file)
 		times, _ := parseTimes(text)
-		if err != nil || len(times.Runs) != maxTimes {
-			t.Fatalf("%d times: %v", len(times.Runs), err)
-		}
-		if stored := times.Runs[maxTimes-1].Submitted == 2; stored == j.ReadOnly {
-			t.Errorf("read-only: %t, stored: %t", j.ReadOnly, stored)
+		if stored := len(times.Runs) == others+2; err != nil || stored == j.ReadOnly {
+			t.Fatalf("read-only: %t, %d times: %v", j.ReadOnly, len(times.Runs), err)
 		}
 	}
-}
-
-func TestTimesAreOptional(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "file")
-	if err := os.WriteFile(file, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if warnings, err := jobWithTimes(file).KeepTime(t.Context()); err != nil || len(warnings) != 1 {
-		t.Errorf("%q: %v", warnings, err)
+	j.Graph.Run.ID = "sunday"
+	_, err := j.KeepTime(t.Context())
+	if resume, ok := errors.AsType[*plan.ResumeError](err); !ok || resume.Submitted != 1 {
+		t.Errorf("the oldest run has lost its time: %v", err)
 	}
 }
