@@ -18,7 +18,7 @@ import (
 )
 
 // Run submits the job in a file that fletch build has made, and waits for its end. It fills in the Graph, Plugin and Program of s,
-// and its ID if that is empty. The error is nil only if the job has succeeded.
+// and its ID if that is empty. The error is nil only if the job has succeeded. fault.IsStop recognises a stop.
 //
 // If another job is a try of the run s.RunID, Run joins it, and returns that job. It waits for other runs of the job, and finishes one that has
 // failed during its commit. Such an extra job gets a new ID, and the returned Job includes its warnings.
@@ -46,6 +46,10 @@ func (c *Client) Run(ctx context.Context, file string, s Submission) (Job, error
 	}
 	warnings.Add(j.Warnings...)
 	j.ID, j.Warnings = id, warnings
+	if !submitted && fault.IsStop(err) { // the cluster has refused the job, so it has no report
+		j.Error = err.Error()
+		j.Stopped = true
+	}
 	return j, err
 }
 
@@ -54,6 +58,9 @@ func (c *Client) await(ctx context.Context, id string) (Job, error) {
 	j, err := c.Watch(ctx, id, nil)
 	if err == nil && j.State != report.Succeeded {
 		err = fmt.Errorf("job %s has %s: %s", id, map[bool]string{true: "failed", false: "been cancelled"}[j.State == report.Failed], j.Error)
+	}
+	if j.Stopped {
+		err = fault.Stop(err)
 	}
 	return j, err
 }

@@ -3,8 +3,6 @@ package connector
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -110,9 +108,7 @@ func Write[T, R any](in engine.Dataset[T], sink Sink[T, R]) {
 	engine.To(in, engine.Sink[T]{Op: "connector.Write", Location: plan.Location{Path: "connector"}, Err: cmp.Or(sink.Err, mistake), Open: noFiles})
 	op := attach(in.Job(), sink.Name, sink.Concurrency)
 	op.Sink.Path, op.Connector.Effect, op.Connector.State = sink.Name, sink.Effect, sink.Load != nil
-	if sum := sha256.Sum256([]byte(sink.Address)); sink.Address != "" {
-		op.Connector.Address = binary.BigEndian.Uint64(sum[:])
-	}
+	op.Connector.Address = plan.AddressOf(sink.Address)
 	codec, _ := batch.CodecOf[T]() //nolint:errcheck // To reports it
 	op.Steps = &exec.Connector{
 		Begin: sink.Begin, Commit: sink.commit, Cleanup: sink.Cleanup, Load: sink.Load, Swap: sink.swap,

@@ -8,6 +8,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
+	"fletch/internal/base/plan/jobflags"
 )
 
 // errExited is the error if a job's function ended its goroutine.
@@ -44,6 +45,7 @@ func DeclareAt(declare func(args []string) (*Job, error), args []string, submitt
 // Declare calls a job's function. If the function panics or ends by runtime.Goexit, Declare returns an error of class fault.User. It
 // returns the function's own error unchanged.
 func Declare(declare func(args []string) (*Job, error), args []string) (job *Job, err error) {
+	var line jobflags.CommandLine
 	ended := make(chan struct{}) // closed when the call has ended
 	go func() {
 		defer close(ended)
@@ -53,14 +55,14 @@ func Declare(declare func(args []string) (*Job, error), args []string) (job *Job
 				err = fault.WithClass(fault.User, &exec.OperatorError{Op: "Job", Err: &exec.PanicError{Value: v}, Stack: debug.Stack()})
 			}
 		}()
-		job, err = declare(args)
+		line = jobflags.Watch(args, func(args []string) { job, err = declare(args) })
 	}()
 	<-ended
 	if err == nil && job == nil {
 		err = fault.WithClass(fault.User, errors.New("the function Job returned neither a job nor an error"))
 	}
 	if job != nil {
-		job.declare, job.args = declare, args
+		job.declare, job.line = declare, line
 	}
 	return job, err
 }
@@ -76,5 +78,5 @@ func (j *Job) At(submitted time.Time) (*Job, error) {
 		return nil, fault.WithClass(fault.Permanent, errors.New("the job has called Submitted, so it has to be made again with the time of its first run: "+
 			"pass its function to engine.Declare, and run the job that this returns"))
 	}
-	return DeclareAt(j.declare, j.args, submitted)
+	return DeclareAt(j.declare, j.line.Args, submitted)
 }

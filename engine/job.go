@@ -18,6 +18,7 @@ import (
 	"fletch/engine/internal/operator/call"
 	"fletch/fault"
 	"fletch/internal/base/plan"
+	"fletch/internal/base/plan/jobflags"
 	"fletch/internal/base/text/truncate"
 )
 
@@ -32,7 +33,7 @@ type Job struct {
 	resources exec.Resources
 
 	declare  func(args []string) (*Job, error) // has made the job; nil unless Declare has called it
-	args     []string
+	line     jobflags.CommandLine
 	readTime atomic.Bool // Submitted was called
 	loop     *loop       // nil unless the body of an Iterate is running
 
@@ -89,7 +90,7 @@ func (j *Job) Graph() (*plan.Graph, error) {
 	if err := j.Err(); err != nil {
 		return nil, err
 	}
-	return j.graph(), nil
+	return j.graphWithFlags(), nil
 }
 
 // Submission is like Graph, but also includes the hashes that Match compares on a cluster. To compute them, it reads all records passed to
@@ -101,7 +102,7 @@ func (j *Job) Submission() (*plan.Graph, error) {
 	for _, sum := range j.sums {
 		sum()
 	}
-	g := j.graph()
+	g := j.graphWithFlags()
 	g.Submitted = j.submitted.UnixNano()
 	return g, nil
 }
@@ -129,8 +130,7 @@ func (j *Job) Match(submitted *plan.Graph) error {
 
 func (j *Job) graph() *plan.Graph {
 	g := &plan.Graph{Job: j.name, Nodes: make([]plan.Node, len(j.ops))}
-	g.Args = fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q", j.args)))
-	g.Flags = plan.Flags{"": g.Args[:8]}
+	g.Args = fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q", j.line.Args)))
 	for i, op := range j.ops {
 		g.Nodes[i] = op.Node
 	}

@@ -1,6 +1,10 @@
 package engine
 
-import "fletch/internal/base/plan"
+import (
+	"os"
+
+	"fletch/internal/base/plan"
+)
 
 // AllowRereading declares that each run may read the sources of a dataset again, as with a lookup table. Without it, a
 // named run stops before it appends rows from input that an earlier run has read. A job that reads with OnlyNewFiles or
@@ -22,11 +26,22 @@ func AllowEqualFiles[T any](in Dataset[T]) {
 // IgnoreFlags declares that some flags of the job select no rows, so that their values may change from run to run. The
 // names have no dashes, and the empty one stands for the arguments without a flag. Without it, a run stops before it
 // skips input that was consumed under other arguments.
+//
+// If the job does not use local.Parse, give the last flag as --name=value. Otherwise its value can't be told from an
+// argument without a flag, and counts as one.
 func (j *Job) IgnoreFlags(names ...string) { j.ignoredFlags = append(j.ignoredFlags, names...) }
+
+// graphWithFlags returns the graph of a valid job with its Flags, which depend on the working directory.
+func (j *Job) graphWithFlags() *plan.Graph {
+	g := j.graph()
+	dir, _ := os.Getwd() //nolint:errcheck // without it, a relative name only differs from its absolute spelling
+	g.Flags = j.line.Flags(g, j.ignoredFlags, dir)
+	return g
+}
 
 // sources returns the sources that a dataset is computed from.
 func (d dataset) sources() (sources []*plan.Input) {
-	if d.job == nil {
+	if d.job == nil || len(d.job.errs) > 0 { // an operator with a mistake may have an input of another job
 		return nil
 	}
 	g := d.job.graph()

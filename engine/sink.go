@@ -106,8 +106,9 @@ func (in dataset) only(typ reflect.Type, sink anySink) *Job {
 	if in.job == nil {
 		panic(fmt.Sprintf("engine: %s (%s) is given the zero value of a dataset", sink.Op, callsite.Caller()))
 	}
-	job := &Job{name: in.job.name, errs: slices.Clone(in.job.errs), untyped: maps.Clone(in.job.untyped), submitted: in.job.submitted, args: in.job.args, sums: in.job.sums}
+	job := &Job{name: in.job.name, errs: slices.Clone(in.job.errs), untyped: maps.Clone(in.job.untyped), submitted: in.job.submitted, line: in.job.line, sums: in.job.sums}
 	job.calls, job.origins = slices.Clone(in.job.calls), slices.Clone(in.job.origins)
+	job.ignoredFlags = slices.Clone(in.job.ignoredFlags)
 	job.readTime.Store(true) // its functions would ask the other job, so At must not change only this one
 	for _, op := range in.job.ops {
 		if op.Kind == plan.Sink { // it becomes a dataset without readers, which is not computed

@@ -156,6 +156,7 @@ func (l *loop) failure(e ended, ordered time.Time) state.Fail {
 		Attempt: e.id,
 		Class:   fault.ClassOf(e.err),
 		Message: mask.Own().Text(e.err.Error()),
+		Ending:  state.EndingOf(e.err),
 		Damaged: errors.Is(e.err, plan.ErrDamaged),
 		At:      time.Now(),
 		Ordered: ordered,

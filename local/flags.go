@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 
+	"fletch/internal/base/plan/jobflags"
 	"fletch/internal/base/text/spelling"
 )
 
@@ -16,6 +17,7 @@ func Parse(flags *flag.FlagSet, args []string) error {
 	if flags.NArg() > 0 {
 		return fmt.Errorf("unexpected argument %q: --help lists the flags of %s", flags.Arg(0), flags.Name())
 	}
+	jobflags.Parsed(flags, args)
 	return nil
 }
 

@@ -53,6 +53,10 @@ func run(ctx context.Context, job *engine.Job, config Config, onProgress func(re
 		}
 		return err
 	})
+	if fault.IsStop(err) && out.State != report.Succeeded { // a job usually stops before it has a report
+		out.Error = mask.Own().Text(err.Error())
+		out.Stopped = true
+	}
 	return withWarnings(out, config), err
 }
 

@@ -216,7 +216,10 @@ func (l *loop) commit(ctx context.Context, job *state.Job) state.Command {
 
 func (l *loop) abort(err error) state.Command {
 	l.stepErr = err
-	return state.Abort{Job: l.id, Class: fault.ClassOf(err), Message: mask.Own().Text(err.Error()), At: time.Now()}
+	return state.Abort{
+		Job: l.id, Class: fault.ClassOf(err), Message: mask.Own().Text(err.Error()), Ending: state.EndingOf(err),
+		At: time.Now(),
+	}
 }
 
 // cleanup removes what the job has staged. It runs even if ctx has ended, but then only once.

@@ -35,7 +35,8 @@ type Job struct {
 	Quarantine      string           `json:"quarantine,omitempty"` // the file with these records
 	Lost            Lost             `json:"lost,omitzero"`        // files and long records, each of which is one of FailedRecords
 	Error           string           `json:"error,omitempty"`
-	Seconds         float64          `json:"seconds"` // wall-clock time
+	Stopped         bool             `json:"stopped,omitempty"` // the error is a stop: see fault.Stop
+	Seconds         float64          `json:"seconds"`           // wall-clock time
 	CPUSeconds      float64          `json:"cpu_seconds"`
 	InputBytes      int64            `json:"input_bytes"` // the size of the input files, however much of them was read
 	InputFiles      int              `json:"input_files"`

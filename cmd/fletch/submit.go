@@ -7,6 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -19,6 +20,7 @@ import (
 	"fletch/internal/cluster/plugins"
 	"fletch/internal/cluster/submit/describe"
 	"fletch/internal/cluster/submit/upload"
+	"fletch/internal/driver/render"
 	"fletch/internal/driver/rerun"
 	"fletch/local"
 	"fletch/report"
@@ -68,6 +70,8 @@ func (s *submitter) run(ctx context.Context, c *cli.Context, cluster *client.Cli
 	}
 	id, err := s.submit(ctx, c, cluster)
 	switch {
+	case fault.IsStop(err) && v.json && s.Graph != nil:
+		return errors.Join(err, printJSON(c.App.Writer, s.stopped(err)))
 	case err != nil:
 		return err
 	case s.detach && v.json:
@@ -79,6 +83,16 @@ func (s *submitter) run(ctx context.Context, c *cli.Context, cluster *client.Cli
 		fmt.Fprintf(c.App.ErrWriter, "job %s\n", id)
 	}
 	return v.follow(ctx, c, cluster, id)
+}
+
+// stopped describes a job that has stopped before the cluster has added it. Like any job that could not start, it has
+// no ID.
+func (s *submitter) stopped(err error) client.Job {
+	j := report.Job{
+		Name: s.Graph.Job, RunID: s.RunID, State: report.Failed, Error: err.Error(), Stopped: true,
+		Warnings: s.viewer.warned,
+	}
+	return client.Job{Job: render.WithLists(j), User: s.User, Submitted: time.Unix(0, s.Graph.Submitted).UTC()}
 }
 
 // checkUsage finds mistakes in the command line before the build, which may take a minute.
@@ -181,6 +195,8 @@ func (s *submitter) await(ctx context.Context, stderr io.Writer, cluster *client
 	j, err := cluster.Watch(ctx, id, nil)
 	s.viewer.warn(stderr, j.Warnings)
 	switch {
+	case err == nil && j.Stopped:
+		return fault.Stopf("job %s: %s", id, j.Error)
 	case err == nil && j.State == report.Failed:
 		return fault.WithClass(fault.Permanent, fmt.Errorf("job %s: %s", id, j.Error))
 	case err == nil && j.State != report.Succeeded:

@@ -171,6 +171,7 @@ func endOf(now time.Time, a *attempt, e *api.AttemptEnded) state.Command {
 // withError adds a worker's error to a failure, with what its class needs.
 func withError(f state.Fail, e *api.Error) state.Fail {
 	f.Class, f.Message, f.Damaged = fault.ClassOf(e.Err()), e.GetMessage(), e.GetDamaged()
+	f.Ending = state.EndingOf(e.Err())
 	for _, name := range e.GetLost()[:min(len(e.GetLost()), maxFailLost)] {
 		if id, err := state.ParseAttemptID(name); err == nil {
 			f.Lost = append(f.Lost, id)

@@ -49,7 +49,7 @@ func (l *Coordinator) listed(j *job) func(time.Time, stepEnd) {
 }
 
 func abort(now time.Time, j *state.Job, err error) state.Abort {
-	return state.Abort{Job: j.ID, Class: fault.ClassOf(err), Message: err.Error(), At: now}
+	return state.Abort{Job: j.ID, Class: fault.ClassOf(err), Message: err.Error(), Ending: state.EndingOf(err), At: now}
 }
 
 // listingOf returns what a step has found. The job's own process has sent it, so it is checked like a submission.

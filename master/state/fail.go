@@ -43,6 +43,7 @@ type Fail struct {
 	Epoch   uint64
 	Class   fault.Class
 	Message string
+	Ending  Ending // of the job, if the failure ends it
 	// Lost are the committed attempts whose output could not be read, for FetchFailed. Their tasks become pending
 	// again.
 	Lost []AttemptID
@@ -133,6 +134,7 @@ func (j *Job) blame(t *Task, c *Fail) *Job {
 		c.Class, limit = fault.Retryable, j.Settings.MaxRetryable*j.Stages[t.Stage].Policy.Patience
 	}
 	why := Failure{Attempt: c.Attempt, Worker: c.Worker, Class: c.Class, Message: c.Message, At: c.At, ExceededBytes: c.ExceededBytes}
+	why.Ending = c.Ending
 	stage := *j.Stages[t.Stage]
 	if stage.Failed >= maxLong {
 		why.Message = cut(why.Message, maxShortMessage)

@@ -173,7 +173,11 @@ func (j *Job) Err() error {
 	if j.Failure == nil {
 		return nil
 	}
-	return fault.WithClass(j.Failure.Class, errors.New(j.Failure.Message))
+	err := errors.New(j.Failure.Message)
+	if j.Failure.Ending == Stopped {
+		err = fault.Stop(err)
+	}
+	return fault.WithClass(j.Failure.Class, err)
 }
 
 // Facts returns what the planner needs.

@@ -171,7 +171,17 @@ const (
 	RolledBack Ending = iota + 1
 	// BackedUp is that of a job that was unfinished in Snapshot.Backup.
 	BackedUp
+	// Stopped is that of an error that fault.Stop has marked.
+	Stopped
 )
+
+// EndingOf returns the ending of a job that fails with an error.
+func EndingOf(err error) Ending {
+	if fault.IsStop(err) {
+		return Stopped
+	}
+	return 0
+}
 
 // failed returns an attempt's failure, or nil.
 func (t *Task) failed(id AttemptID) *Failure {

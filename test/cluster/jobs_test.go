@@ -37,6 +37,7 @@ var packages = map[string]string{
 	"service":       "testdata/jobs/service",
 	"sides":         "testdata/jobs/sides",
 	"spoiled":       "testdata/jobs/spoiled",
+	"stopping":      "testdata/jobs/stopping",
 	"tables":        "testdata/jobs/tables",
 	"unruly":        "testdata/jobs/unruly",
 }

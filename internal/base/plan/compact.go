@@ -66,6 +66,7 @@ func Outline(g *Graph) *Graph {
 	out := &Graph{Job: g.Job, Nodes: slices.Clone(g.Nodes), Checkpoints: g.Checkpoints, Earlier: g.Earlier, Run: g.Run}
 	if g.Run != nil { // they identify the job in the record of its run
 		out.Submitted, out.Args = g.Submitted, g.Args
+		out.Flags = g.Flags
 	}
 	for i := range out.Nodes {
 		n := &out.Nodes[i]
@@ -80,6 +81,9 @@ func Outline(g *Graph) *Graph {
 // GraphBytes estimates the memory that a graph takes. Masters decide by it which jobs to forget.
 func GraphBytes(g *Graph) int64 {
 	n := int64(len(g.Job))
+	for name, digest := range g.Flags {
+		n += TextBytes([]string{name, digest})
+	}
 	if g.Earlier != nil {
 		n += int64(len(g.Earlier.Record)) + TextBytes(g.Earlier.Notes) + recordBytes*int64(len(g.Earlier.Stored))
 	}

@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"slices"
 )
@@ -15,6 +17,15 @@ type Connector struct {
 	Effect  Effect `json:"effect,omitempty"`
 	State   bool   `json:"state,omitempty"` // it stores values for the engine
 	Address uint64 `json:"-"`               // a hash that tells apart destinations with one name; may be zero
+}
+
+// AddressOf returns the Connector.Address of a destination, such as the URL of a database. It is zero for none.
+func AddressOf(destination string) uint64 {
+	if destination == "" {
+		return 0
+	}
+	sum := sha256.Sum256([]byte(destination))
+	return binary.BigEndian.Uint64(sum[:])
 }
 
 // Effect is what the commit of a connector's sink does to the records of earlier jobs.

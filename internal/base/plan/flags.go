@@ -14,6 +14,13 @@ type Flags map[string]string
 // IgnoredFlag is the digest of a flag that selects no rows, as the job has declared, whether or not it was given.
 const IgnoredFlag = "-"
 
+// The limits of Flags.
+const (
+	MaxFlagName   = maxName // bytes
+	maxFlagDigest = 64      // bytes
+	maxFlags      = 10_000
+)
+
 // Digest returns one hash of the flags that are not ignored.
 func (f Flags) Digest() [sha256.Size]byte {
 	var text []byte
@@ -36,4 +43,17 @@ func (f Flags) ChangedSince(earlier Flags) (names []string) {
 		}
 	}
 	return names
+}
+
+// flags checks the size of a job's flags.
+func (p *problems) flags(g *Graph) {
+	p.check(len(g.Flags) <= maxFlags, "the job has %d flags, more than %d", len(g.Flags), maxFlags)
+	var longestName, longestDigest int
+	for name, digest := range g.Flags {
+		longestName = max(longestName, len(name))
+		longestDigest = max(longestDigest, len(digest))
+	}
+	p.check(longestName <= MaxFlagName, "the name of a flag has %d bytes, more than %d", longestName, MaxFlagName)
+	p.check(longestDigest <= maxFlagDigest,
+		"the digest of a flag has %d bytes, more than %d", longestDigest, maxFlagDigest)
 }

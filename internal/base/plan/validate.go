@@ -61,6 +61,7 @@ func (g *Graph) Validate() error {
 	p.overlaps(g)
 	p.newFiles(g)
 	p.run(g)
+	p.flags(g)
 	p.copies(g)
 	p.checkpoints(g)
 	p.loops(g)

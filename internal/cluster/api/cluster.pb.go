@@ -1630,6 +1630,7 @@ type Job struct {
 	Repair             string                 `protobuf:"bytes,42,opt,name=repair,proto3" json:"repair,omitempty"`
 	EarlierOutputs     []*EarlierOutput       `protobuf:"bytes,43,rep,name=earlier_outputs,json=earlierOutputs,proto3" json:"earlier_outputs,omitempty"`
 	Joins              []*JobJoin             `protobuf:"bytes,44,rep,name=joins,proto3" json:"joins,omitempty"`
+	Stopped            bool                   `protobuf:"varint,45,opt,name=stopped,proto3" json:"stopped,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -1907,6 +1908,13 @@ func (x *Job) GetJoins() []*JobJoin {
 		return x.Joins
 	}
 	return nil
+}
+
+func (x *Job) GetStopped() bool {
+	if x != nil {
+		return x.Stopped
+	}
+	return false
 }
 
 // As report.Join.
@@ -3991,7 +3999,7 @@ const file_fletch_v1_cluster_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1e\n" +
 	"\n" +
 	"submission\x18\x14 \x01(\bR\n" +
-	"submission\"\x9e\n" +
+	"submission\"\xb8\n" +
 	"\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
@@ -4035,7 +4043,8 @@ const file_fletch_v1_cluster_proto_rawDesc = "" +
 	"\bwarnings\x18) \x03(\tR\bwarnings\x12\x16\n" +
 	"\x06repair\x18* \x01(\tR\x06repair\x12A\n" +
 	"\x0fearlier_outputs\x18+ \x03(\v2\x18.fletch.v1.EarlierOutputR\x0eearlierOutputs\x12(\n" +
-	"\x05joins\x18, \x03(\v2\x12.fletch.v1.JobJoinR\x05joins\x1a;\n" +
+	"\x05joins\x18, \x03(\v2\x12.fletch.v1.JobJoinR\x05joins\x12\x18\n" +
+	"\astopped\x18- \x01(\bR\astopped\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xaf\x01\n" +

@@ -53,6 +53,7 @@ func ErrorOf(err error) *Error {
 	}
 	m.OfMachine, m.PlanLost = fault.IsOfMachine(err), errors.Is(err, plan.ErrLost)
 	m.Damaged = errors.Is(err, plan.ErrDamaged)
+	m.Stop = fault.IsStop(err)
 	if resume, ok := errors.AsType[*plan.ResumeError](err); ok {
 		m.FirstSubmittedUnixNanos = resume.Submitted
 	}
@@ -102,7 +103,11 @@ func (m *Error) withCode(code codes.Code) error {
 	case m.GetMissingInput() != "":
 		f.cause = &plan.MissingInputError{Pattern: m.GetMissingInput()}
 	}
-	err := fault.WithClass(m.class(), f)
+	var err error = f
+	if m.GetStop() {
+		err = fault.Stop(err)
+	}
+	err = fault.WithClass(m.class(), err)
 	if m.GetOfMachine() {
 		err = fault.OfMachine(err)
 	}

@@ -106,6 +106,8 @@ type Error struct {
 	OutOfMemory bool `protobuf:"varint,15,opt,name=out_of_memory,json=outOfMemory,proto3" json:"out_of_memory,omitempty"`
 	// missing_input is the pattern of an input for which the sender has found no file.
 	MissingInput string `protobuf:"bytes,16,opt,name=missing_input,json=missingInput,proto3" json:"missing_input,omitempty"`
+	// stop says that fault.Stop has marked the error.
+	Stop bool `protobuf:"varint,17,opt,name=stop,proto3" json:"stop,omitempty"`
 	// disk is what the agent has found out about a failure to use its disk.
 	Disk          Error_Disk `protobuf:"varint,20,opt,name=disk,proto3,enum=fletch.v1.Error_Disk" json:"disk,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -254,6 +256,13 @@ func (x *Error) GetMissingInput() string {
 	return ""
 }
 
+func (x *Error) GetStop() bool {
+	if x != nil {
+		return x.Stop
+	}
+	return false
+}
+
 func (x *Error) GetDisk() Error_Disk {
 	if x != nil {
 		return x.Disk
@@ -265,7 +274,7 @@ var File_fletch_v1_error_proto protoreflect.FileDescriptor
 
 const file_fletch_v1_error_proto_rawDesc = "" +
 	"\n" +
-	"\x15fletch/v1/error.proto\x12\tfletch.v1\"\xc8\x04\n" +
+	"\x15fletch/v1/error.proto\x12\tfletch.v1\"\xdc\x04\n" +
 	"\x05Error\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\rR\x05class\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
@@ -286,7 +295,8 @@ const file_fletch_v1_error_proto_rawDesc = "" +
 	"unfinished\x18\x0e \x01(\bR\n" +
 	"unfinished\x12\"\n" +
 	"\rout_of_memory\x18\x0f \x01(\bR\voutOfMemory\x12#\n" +
-	"\rmissing_input\x18\x10 \x01(\tR\fmissingInput\x12)\n" +
+	"\rmissing_input\x18\x10 \x01(\tR\fmissingInput\x12\x12\n" +
+	"\x04stop\x18\x11 \x01(\bR\x04stop\x12)\n" +
 	"\x04disk\x18\x14 \x01(\x0e2\x15.fletch.v1.Error.DiskR\x04disk\"@\n" +
 	"\x04Disk\x12\r\n" +
 	"\tUNRELATED\x10\x00\x12\n" +

@@ -39,6 +39,7 @@ var wire = []struct {
 	{"wrapped user", fmt.Errorf("task 7: %w", fault.WithClass(fault.User, errors.New("bad record"))), fault.User, codes.InvalidArgument, nil},
 	{"fenced", fault.WithClass(fault.Fenced, errors.New("epoch 3 is behind")), fault.Fenced, codes.Aborted, nil},
 	{"permanent", fault.WithClass(fault.Permanent, errors.New("output exists")), fault.Permanent, codes.FailedPrecondition, nil},
+	{"stop", fmt.Errorf("list: %w", fault.Stopf("no proof")), fault.Permanent, codes.FailedPrecondition, fault.IsStop},
 	{"outermost", fault.WithClass(fault.Permanent, fault.WithClass(fault.User, errors.New("x"))), fault.Permanent, codes.FailedPrecondition, nil},
 	{"joined", errors.Join(errors.New("a"), fault.WithClass(fault.User, errors.New("b"))), fault.User, codes.InvalidArgument, nil},
 	{"cancelled", fmt.Errorf("wait: %w", context.Canceled), fault.Cancelled, codes.Canceled, nil},

@@ -1,7 +1,9 @@
 package api
 
 import (
+	"maps"
 	"math"
+	"slices"
 
 	"fletch/internal/base/plan"
 	"fletch/internal/base/plan/where"
@@ -14,7 +16,7 @@ const ZoneRules = "tzif:"
 func GraphOf(g *plan.Graph) *Graph {
 	return &Graph{
 		Job: g.Job, Nodes: EachAt(g.Nodes, nodeOf), SubmittedUnixNanos: g.Submitted, Zone: Text(g.Zone), Args: Text(g.Args),
-		FixedPartitions: g.FixedPartitions, Adopt: g.Adopt, SplitBytes: g.SplitBytes,
+		FixedPartitions: g.FixedPartitions, Adopt: g.Adopt, SplitBytes: g.SplitBytes, Flags: flagsOf(g.Flags),
 		Checkpoints: checkpointsOf(g.Checkpoints), Earlier: earlierOf(g.Earlier), Run: runOf(g.Run),
 	}
 }
@@ -27,10 +29,27 @@ func (m *Graph) Plan() (*plan.Graph, error) {
 	}
 	return checked(c, &plan.Graph{
 		Job: m.GetJob(), Nodes: Each(m.GetNodes(), c.node), Submitted: m.GetSubmittedUnixNanos(), Zone: m.GetZone(),
-		Args: m.GetArgs(), FixedPartitions: m.GetFixedPartitions(), Adopt: m.GetAdopt(),
+		Args: m.GetArgs(), FixedPartitions: m.GetFixedPartitions(), Adopt: m.GetAdopt(), Flags: flags(m.GetFlags()),
 		SplitBytes:  c.size("the size of splits", m.GetSplitBytes()),
 		Checkpoints: c.checkpoints(m.GetCheckpoints()), Earlier: c.earlier(m.GetEarlier()), Run: c.run(m.GetRun()),
 	})
+}
+
+func flagsOf(flags plan.Flags) []*Flag {
+	return Each(slices.Sorted(maps.Keys(flags)), func(name string) *Flag {
+		return &Flag{Name: []byte(name), Digest: []byte(flags[name])}
+	})
+}
+
+func flags(messages []*Flag) plan.Flags {
+	if len(messages) == 0 {
+		return nil
+	}
+	flags := plan.Flags{}
+	for _, m := range messages {
+		flags[string(m.GetName())] = string(m.GetDigest())
+	}
+	return flags
 }
 
 func nodeOf(n *plan.Node) *Node {
@@ -43,6 +62,8 @@ func nodeOf(n *plan.Node) *Node {
 	if s := n.Source; s != nil {
 		m.Source = &Input{Items: s.Items, ItemBytes: s.ItemBytes, Cut: uint32(s.Cut), Multiline: s.Multiline, TablesAsFiles: s.TablesAsFiles, OnlyNew: s.OnlyNew}
 		m.Source.Patterns, m.Source.Table = BytesOf(s.Patterns), []byte(s.Table)
+		m.Source.Rereads = s.Rereads
+		m.Source.EqualFiles = s.EqualFiles
 		m.Source.Where = EachAt(s.Where, (*where.Condition).Encode)
 		if f := s.Found; f != nil {
 			m.Source.Found = foundOf(*f)
@@ -114,6 +135,8 @@ func (c *checker) node(m *Node) plan.Node {
 			c.fail("the files of operator %d are to be cut in the unknown way %d", m.GetId(), s.GetCut())
 		}
 		n.Source.Cut, n.Source.Multiline, n.Source.TablesAsFiles, n.Source.OnlyNew = plan.Cut(s.GetCut()), s.GetMultiline(), s.GetTablesAsFiles(), s.GetOnlyNew()
+		n.Source.Rereads = s.GetRereads()
+		n.Source.EqualFiles = s.GetEqualFiles()
 		for _, text := range s.GetWhere() {
 			condition, err := where.Decode(text)
 			c.keep(err)

@@ -84,7 +84,7 @@ func (x Step_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Step_Kind.Descriptor instead.
 func (Step_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{30, 0}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{31, 0}
 }
 
 type StepResult_Published int32
@@ -136,7 +136,7 @@ func (x StepResult_Published) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use StepResult_Published.Descriptor instead.
 func (StepResult_Published) EnumDescriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{31, 0}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{32, 0}
 }
 
 type Graph struct {
@@ -152,6 +152,7 @@ type Graph struct {
 	SplitBytes         int64                  `protobuf:"varint,13,opt,name=split_bytes,json=splitBytes,proto3" json:"split_bytes,omitempty"`
 	Run                *RunSpec               `protobuf:"bytes,14,opt,name=run,proto3" json:"run,omitempty"`
 	FixedPartitions    bool                   `protobuf:"varint,15,opt,name=fixed_partitions,json=fixedPartitions,proto3" json:"fixed_partitions,omitempty"`
+	Flags              []*Flag                `protobuf:"bytes,16,rep,name=flags,proto3" json:"flags,omitempty"` // in the order of their names
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -263,6 +264,65 @@ func (x *Graph) GetFixedPartitions() bool {
 	return false
 }
 
+func (x *Graph) GetFlags() []*Flag {
+	if x != nil {
+		return x.Flags
+	}
+	return nil
+}
+
+type Flag struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          []byte                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Digest        []byte                 `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Flag) Reset() {
+	*x = Flag{}
+	mi := &file_fletch_v1_graph_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Flag) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Flag) ProtoMessage() {}
+
+func (x *Flag) ProtoReflect() protoreflect.Message {
+	mi := &file_fletch_v1_graph_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Flag.ProtoReflect.Descriptor instead.
+func (*Flag) Descriptor() ([]byte, []int) {
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Flag) GetName() []byte {
+	if x != nil {
+		return x.Name
+	}
+	return nil
+}
+
+func (x *Flag) GetDigest() []byte {
+	if x != nil {
+		return x.Digest
+	}
+	return nil
+}
+
 type RunSpec struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -286,7 +346,7 @@ type RunSpec struct {
 
 func (x *RunSpec) Reset() {
 	*x = RunSpec{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[1]
+	mi := &file_fletch_v1_graph_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -298,7 +358,7 @@ func (x *RunSpec) String() string {
 func (*RunSpec) ProtoMessage() {}
 
 func (x *RunSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[1]
+	mi := &file_fletch_v1_graph_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -311,7 +371,7 @@ func (x *RunSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunSpec.ProtoReflect.Descriptor instead.
 func (*RunSpec) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{1}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *RunSpec) GetId() string {
@@ -434,7 +494,7 @@ type RunProgress struct {
 
 func (x *RunProgress) Reset() {
 	*x = RunProgress{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[2]
+	mi := &file_fletch_v1_graph_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -446,7 +506,7 @@ func (x *RunProgress) String() string {
 func (*RunProgress) ProtoMessage() {}
 
 func (x *RunProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[2]
+	mi := &file_fletch_v1_graph_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -459,7 +519,7 @@ func (x *RunProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunProgress.ProtoReflect.Descriptor instead.
 func (*RunProgress) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{2}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *RunProgress) GetPublished() []int32 {
@@ -524,7 +584,7 @@ type StagedTotals struct {
 
 func (x *StagedTotals) Reset() {
 	*x = StagedTotals{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[3]
+	mi := &file_fletch_v1_graph_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -536,7 +596,7 @@ func (x *StagedTotals) String() string {
 func (*StagedTotals) ProtoMessage() {}
 
 func (x *StagedTotals) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[3]
+	mi := &file_fletch_v1_graph_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -549,7 +609,7 @@ func (x *StagedTotals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedTotals.ProtoReflect.Descriptor instead.
 func (*StagedTotals) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{3}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *StagedTotals) GetSink() int32 {
@@ -599,7 +659,7 @@ type Checkpoints struct {
 
 func (x *Checkpoints) Reset() {
 	*x = Checkpoints{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[4]
+	mi := &file_fletch_v1_graph_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -611,7 +671,7 @@ func (x *Checkpoints) String() string {
 func (*Checkpoints) ProtoMessage() {}
 
 func (x *Checkpoints) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[4]
+	mi := &file_fletch_v1_graph_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -624,7 +684,7 @@ func (x *Checkpoints) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checkpoints.ProtoReflect.Descriptor instead.
 func (*Checkpoints) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{4}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Checkpoints) GetDir() []byte {
@@ -668,7 +728,7 @@ type Earlier struct {
 
 func (x *Earlier) Reset() {
 	*x = Earlier{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[5]
+	mi := &file_fletch_v1_graph_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -680,7 +740,7 @@ func (x *Earlier) String() string {
 func (*Earlier) ProtoMessage() {}
 
 func (x *Earlier) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[5]
+	mi := &file_fletch_v1_graph_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -693,7 +753,7 @@ func (x *Earlier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Earlier.ProtoReflect.Descriptor instead.
 func (*Earlier) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{5}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Earlier) GetRecord() []byte {
@@ -743,7 +803,7 @@ type Stored struct {
 
 func (x *Stored) Reset() {
 	*x = Stored{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[6]
+	mi := &file_fletch_v1_graph_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -755,7 +815,7 @@ func (x *Stored) String() string {
 func (*Stored) ProtoMessage() {}
 
 func (x *Stored) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[6]
+	mi := &file_fletch_v1_graph_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -768,7 +828,7 @@ func (x *Stored) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stored.ProtoReflect.Descriptor instead.
 func (*Stored) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{6}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Stored) GetNode() int32 {
@@ -812,7 +872,7 @@ type Seal struct {
 
 func (x *Seal) Reset() {
 	*x = Seal{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[7]
+	mi := &file_fletch_v1_graph_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -824,7 +884,7 @@ func (x *Seal) String() string {
 func (*Seal) ProtoMessage() {}
 
 func (x *Seal) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[7]
+	mi := &file_fletch_v1_graph_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -837,7 +897,7 @@ func (x *Seal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seal.ProtoReflect.Descriptor instead.
 func (*Seal) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{7}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Seal) GetLayout() string {
@@ -885,7 +945,7 @@ type Checkpoint struct {
 
 func (x *Checkpoint) Reset() {
 	*x = Checkpoint{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[8]
+	mi := &file_fletch_v1_graph_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -897,7 +957,7 @@ func (x *Checkpoint) String() string {
 func (*Checkpoint) ProtoMessage() {}
 
 func (x *Checkpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[8]
+	mi := &file_fletch_v1_graph_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -910,7 +970,7 @@ func (x *Checkpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checkpoint.ProtoReflect.Descriptor instead.
 func (*Checkpoint) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{8}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Checkpoint) GetName() []byte {
@@ -938,7 +998,7 @@ type Loop struct {
 
 func (x *Loop) Reset() {
 	*x = Loop{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[9]
+	mi := &file_fletch_v1_graph_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -950,7 +1010,7 @@ func (x *Loop) String() string {
 func (*Loop) ProtoMessage() {}
 
 func (x *Loop) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[9]
+	mi := &file_fletch_v1_graph_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -963,7 +1023,7 @@ func (x *Loop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Loop.ProtoReflect.Descriptor instead.
 func (*Loop) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{9}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Loop) GetRounds() int32 {
@@ -1020,7 +1080,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[10]
+	mi := &file_fletch_v1_graph_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1032,7 +1092,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[10]
+	mi := &file_fletch_v1_graph_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1045,7 +1105,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{10}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Node) GetId() int32 {
@@ -1233,7 +1293,7 @@ type Needs struct {
 
 func (x *Needs) Reset() {
 	*x = Needs{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[11]
+	mi := &file_fletch_v1_graph_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1245,7 +1305,7 @@ func (x *Needs) String() string {
 func (*Needs) ProtoMessage() {}
 
 func (x *Needs) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[11]
+	mi := &file_fletch_v1_graph_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1258,7 +1318,7 @@ func (x *Needs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Needs.ProtoReflect.Descriptor instead.
 func (*Needs) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{11}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Needs) GetLabels() []string {
@@ -1286,7 +1346,7 @@ type Sort struct {
 
 func (x *Sort) Reset() {
 	*x = Sort{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[12]
+	mi := &file_fletch_v1_graph_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1298,7 +1358,7 @@ func (x *Sort) String() string {
 func (*Sort) ProtoMessage() {}
 
 func (x *Sort) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[12]
+	mi := &file_fletch_v1_graph_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1311,7 +1371,7 @@ func (x *Sort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sort.ProtoReflect.Descriptor instead.
 func (*Sort) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{12}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Sort) GetSample() int32 {
@@ -1348,7 +1408,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[13]
+	mi := &file_fletch_v1_graph_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1360,7 +1420,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[13]
+	mi := &file_fletch_v1_graph_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1373,7 +1433,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{13}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Connector) GetName() []byte {
@@ -1421,7 +1481,7 @@ type Calls struct {
 
 func (x *Calls) Reset() {
 	*x = Calls{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[14]
+	mi := &file_fletch_v1_graph_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1433,7 +1493,7 @@ func (x *Calls) String() string {
 func (*Calls) ProtoMessage() {}
 
 func (x *Calls) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[14]
+	mi := &file_fletch_v1_graph_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1446,7 +1506,7 @@ func (x *Calls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calls.ProtoReflect.Descriptor instead.
 func (*Calls) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{14}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Calls) GetConcurrency() int32 {
@@ -1475,13 +1535,15 @@ type Input struct {
 	TablesAsFiles bool                   `protobuf:"varint,8,opt,name=tables_as_files,json=tablesAsFiles,proto3" json:"tables_as_files,omitempty"`
 	OnlyNew       bool                   `protobuf:"varint,9,opt,name=only_new,json=onlyNew,proto3" json:"only_new,omitempty"`
 	Table         []byte                 `protobuf:"bytes,10,opt,name=table,proto3" json:"table,omitempty"`
+	Rereads       bool                   `protobuf:"varint,11,opt,name=rereads,proto3" json:"rereads,omitempty"`
+	EqualFiles    bool                   `protobuf:"varint,12,opt,name=equal_files,json=equalFiles,proto3" json:"equal_files,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Input) Reset() {
 	*x = Input{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[15]
+	mi := &file_fletch_v1_graph_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1493,7 +1555,7 @@ func (x *Input) String() string {
 func (*Input) ProtoMessage() {}
 
 func (x *Input) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[15]
+	mi := &file_fletch_v1_graph_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1506,7 +1568,7 @@ func (x *Input) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Input.ProtoReflect.Descriptor instead.
 func (*Input) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{15}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Input) GetPatterns() [][]byte {
@@ -1579,6 +1641,20 @@ func (x *Input) GetTable() []byte {
 	return nil
 }
 
+func (x *Input) GetRereads() bool {
+	if x != nil {
+		return x.Rereads
+	}
+	return false
+}
+
+func (x *Input) GetEqualFiles() bool {
+	if x != nil {
+		return x.EqualFiles
+	}
+	return false
+}
+
 type Found struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Files         int64                  `protobuf:"varint,1,opt,name=files,proto3" json:"files,omitempty"`
@@ -1598,7 +1674,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[16]
+	mi := &file_fletch_v1_graph_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1610,7 +1686,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[16]
+	mi := &file_fletch_v1_graph_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1623,7 +1699,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{16}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Found) GetFiles() int64 {
@@ -1717,7 +1793,7 @@ type Shuffle struct {
 
 func (x *Shuffle) Reset() {
 	*x = Shuffle{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[17]
+	mi := &file_fletch_v1_graph_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1729,7 +1805,7 @@ func (x *Shuffle) String() string {
 func (*Shuffle) ProtoMessage() {}
 
 func (x *Shuffle) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[17]
+	mi := &file_fletch_v1_graph_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1742,7 +1818,7 @@ func (x *Shuffle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shuffle.ProtoReflect.Descriptor instead.
 func (*Shuffle) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{17}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Shuffle) GetPartitioning() uint32 {
@@ -1807,7 +1883,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[18]
+	mi := &file_fletch_v1_graph_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1819,7 +1895,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[18]
+	mi := &file_fletch_v1_graph_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1832,7 +1908,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{18}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Location) GetPath() []byte {
@@ -1937,7 +2013,7 @@ type FileRange struct {
 
 func (x *FileRange) Reset() {
 	*x = FileRange{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[19]
+	mi := &file_fletch_v1_graph_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1949,7 +2025,7 @@ func (x *FileRange) String() string {
 func (*FileRange) ProtoMessage() {}
 
 func (x *FileRange) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[19]
+	mi := &file_fletch_v1_graph_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1962,7 +2038,7 @@ func (x *FileRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileRange.ProtoReflect.Descriptor instead.
 func (*FileRange) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{19}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *FileRange) GetPath() []byte {
@@ -2049,7 +2125,7 @@ type Split struct {
 
 func (x *Split) Reset() {
 	*x = Split{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[20]
+	mi := &file_fletch_v1_graph_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2061,7 +2137,7 @@ func (x *Split) String() string {
 func (*Split) ProtoMessage() {}
 
 func (x *Split) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[20]
+	mi := &file_fletch_v1_graph_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2074,7 +2150,7 @@ func (x *Split) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Split.ProtoReflect.Descriptor instead.
 func (*Split) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{20}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Split) GetFiles() []*FileRange {
@@ -2130,7 +2206,7 @@ type NodeSplits struct {
 
 func (x *NodeSplits) Reset() {
 	*x = NodeSplits{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[21]
+	mi := &file_fletch_v1_graph_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2142,7 +2218,7 @@ func (x *NodeSplits) String() string {
 func (*NodeSplits) ProtoMessage() {}
 
 func (x *NodeSplits) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[21]
+	mi := &file_fletch_v1_graph_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2155,7 +2231,7 @@ func (x *NodeSplits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSplits.ProtoReflect.Descriptor instead.
 func (*NodeSplits) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{21}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *NodeSplits) GetNode() int32 {
@@ -2201,7 +2277,7 @@ type Stage struct {
 
 func (x *Stage) Reset() {
 	*x = Stage{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[22]
+	mi := &file_fletch_v1_graph_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2213,7 +2289,7 @@ func (x *Stage) String() string {
 func (*Stage) ProtoMessage() {}
 
 func (x *Stage) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[22]
+	mi := &file_fletch_v1_graph_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2226,7 +2302,7 @@ func (x *Stage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stage.ProtoReflect.Descriptor instead.
 func (*Stage) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{22}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Stage) GetId() int32 {
@@ -2386,7 +2462,7 @@ type Transfer struct {
 
 func (x *Transfer) Reset() {
 	*x = Transfer{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[23]
+	mi := &file_fletch_v1_graph_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2398,7 +2474,7 @@ func (x *Transfer) String() string {
 func (*Transfer) ProtoMessage() {}
 
 func (x *Transfer) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[23]
+	mi := &file_fletch_v1_graph_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2411,7 +2487,7 @@ func (x *Transfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transfer.ProtoReflect.Descriptor instead.
 func (*Transfer) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{23}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Transfer) GetFrom() int32 {
@@ -2438,7 +2514,7 @@ type KeyFilter struct {
 
 func (x *KeyFilter) Reset() {
 	*x = KeyFilter{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[24]
+	mi := &file_fletch_v1_graph_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2450,7 +2526,7 @@ func (x *KeyFilter) String() string {
 func (*KeyFilter) ProtoMessage() {}
 
 func (x *KeyFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[24]
+	mi := &file_fletch_v1_graph_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2463,7 +2539,7 @@ func (x *KeyFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyFilter.ProtoReflect.Descriptor instead.
 func (*KeyFilter) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{24}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *KeyFilter) GetExchange() int32 {
@@ -2491,7 +2567,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[25]
+	mi := &file_fletch_v1_graph_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2503,7 +2579,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[25]
+	mi := &file_fletch_v1_graph_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2516,7 +2592,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{25}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Condition) GetExchange() int32 {
@@ -2551,7 +2627,7 @@ type Skew struct {
 
 func (x *Skew) Reset() {
 	*x = Skew{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[26]
+	mi := &file_fletch_v1_graph_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2563,7 +2639,7 @@ func (x *Skew) String() string {
 func (*Skew) ProtoMessage() {}
 
 func (x *Skew) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[26]
+	mi := &file_fletch_v1_graph_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2576,7 +2652,7 @@ func (x *Skew) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Skew.ProtoReflect.Descriptor instead.
 func (*Skew) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{26}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Skew) GetPartition() int32 {
@@ -2620,7 +2696,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[27]
+	mi := &file_fletch_v1_graph_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2632,7 +2708,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[27]
+	mi := &file_fletch_v1_graph_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2645,7 +2721,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{27}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Task) GetStage() int32 {
@@ -2744,7 +2820,7 @@ type Coalesced struct {
 
 func (x *Coalesced) Reset() {
 	*x = Coalesced{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[28]
+	mi := &file_fletch_v1_graph_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2756,7 +2832,7 @@ func (x *Coalesced) String() string {
 func (*Coalesced) ProtoMessage() {}
 
 func (x *Coalesced) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[28]
+	mi := &file_fletch_v1_graph_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2769,7 +2845,7 @@ func (x *Coalesced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Coalesced.ProtoReflect.Descriptor instead.
 func (*Coalesced) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{28}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Coalesced) GetCuts() []int32 {
@@ -2826,7 +2902,7 @@ type Orders struct {
 
 func (x *Orders) Reset() {
 	*x = Orders{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[29]
+	mi := &file_fletch_v1_graph_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2838,7 +2914,7 @@ func (x *Orders) String() string {
 func (*Orders) ProtoMessage() {}
 
 func (x *Orders) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[29]
+	mi := &file_fletch_v1_graph_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2851,7 +2927,7 @@ func (x *Orders) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orders.ProtoReflect.Descriptor instead.
 func (*Orders) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{29}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Orders) GetOmit() []int32 {
@@ -2998,7 +3074,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[30]
+	mi := &file_fletch_v1_graph_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3010,7 +3086,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[30]
+	mi := &file_fletch_v1_graph_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3023,7 +3099,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{30}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Step) GetKind() Step_Kind {
@@ -3110,7 +3186,7 @@ type StepResult struct {
 
 func (x *StepResult) Reset() {
 	*x = StepResult{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[31]
+	mi := &file_fletch_v1_graph_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3122,7 +3198,7 @@ func (x *StepResult) String() string {
 func (*StepResult) ProtoMessage() {}
 
 func (x *StepResult) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[31]
+	mi := &file_fletch_v1_graph_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3135,7 +3211,7 @@ func (x *StepResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepResult.ProtoReflect.Descriptor instead.
 func (*StepResult) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{31}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *StepResult) GetListing() *Listing {
@@ -3227,7 +3303,7 @@ type Listing struct {
 
 func (x *Listing) Reset() {
 	*x = Listing{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[32]
+	mi := &file_fletch_v1_graph_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3239,7 +3315,7 @@ func (x *Listing) String() string {
 func (*Listing) ProtoMessage() {}
 
 func (x *Listing) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[32]
+	mi := &file_fletch_v1_graph_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3252,7 +3328,7 @@ func (x *Listing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Listing.ProtoReflect.Descriptor instead.
 func (*Listing) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{32}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Listing) GetSplits() []*NodeSplits {
@@ -3293,7 +3369,7 @@ type NodeFound struct {
 
 func (x *NodeFound) Reset() {
 	*x = NodeFound{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[33]
+	mi := &file_fletch_v1_graph_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3305,7 +3381,7 @@ func (x *NodeFound) String() string {
 func (*NodeFound) ProtoMessage() {}
 
 func (x *NodeFound) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[33]
+	mi := &file_fletch_v1_graph_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3318,7 +3394,7 @@ func (x *NodeFound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeFound.ProtoReflect.Descriptor instead.
 func (*NodeFound) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{33}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *NodeFound) GetNode() int32 {
@@ -3359,7 +3435,7 @@ type Metrics struct {
 
 func (x *Metrics) Reset() {
 	*x = Metrics{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[34]
+	mi := &file_fletch_v1_graph_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3371,7 +3447,7 @@ func (x *Metrics) String() string {
 func (*Metrics) ProtoMessage() {}
 
 func (x *Metrics) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[34]
+	mi := &file_fletch_v1_graph_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3384,7 +3460,7 @@ func (x *Metrics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Metrics.ProtoReflect.Descriptor instead.
 func (*Metrics) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{34}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Metrics) GetRowsIn() int64 {
@@ -3514,7 +3590,7 @@ type CallCounts struct {
 
 func (x *CallCounts) Reset() {
 	*x = CallCounts{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[35]
+	mi := &file_fletch_v1_graph_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3526,7 +3602,7 @@ func (x *CallCounts) String() string {
 func (*CallCounts) ProtoMessage() {}
 
 func (x *CallCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[35]
+	mi := &file_fletch_v1_graph_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3539,7 +3615,7 @@ func (x *CallCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallCounts.ProtoReflect.Descriptor instead.
 func (*CallCounts) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{35}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *CallCounts) GetDone() int64 {
@@ -3601,7 +3677,7 @@ type ShuffleOutput struct {
 
 func (x *ShuffleOutput) Reset() {
 	*x = ShuffleOutput{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[36]
+	mi := &file_fletch_v1_graph_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3613,7 +3689,7 @@ func (x *ShuffleOutput) String() string {
 func (*ShuffleOutput) ProtoMessage() {}
 
 func (x *ShuffleOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[36]
+	mi := &file_fletch_v1_graph_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3626,7 +3702,7 @@ func (x *ShuffleOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShuffleOutput.ProtoReflect.Descriptor instead.
 func (*ShuffleOutput) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{36}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ShuffleOutput) GetExchange() int32 {
@@ -3659,7 +3735,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[37]
+	mi := &file_fletch_v1_graph_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3671,7 +3747,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[37]
+	mi := &file_fletch_v1_graph_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3684,7 +3760,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{37}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Part) GetSink() int32 {
@@ -3761,7 +3837,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[38]
+	mi := &file_fletch_v1_graph_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3773,7 +3849,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[38]
+	mi := &file_fletch_v1_graph_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3786,7 +3862,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{38}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Result) GetShuffles() []*ShuffleOutput {
@@ -3875,7 +3951,7 @@ type Tally struct {
 
 func (x *Tally) Reset() {
 	*x = Tally{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[39]
+	mi := &file_fletch_v1_graph_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3887,7 +3963,7 @@ func (x *Tally) String() string {
 func (*Tally) ProtoMessage() {}
 
 func (x *Tally) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[39]
+	mi := &file_fletch_v1_graph_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3900,7 +3976,7 @@ func (x *Tally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tally.ProtoReflect.Descriptor instead.
 func (*Tally) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{39}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Tally) GetKind() uint32 {
@@ -3965,7 +4041,7 @@ type Checksum struct {
 
 func (x *Checksum) Reset() {
 	*x = Checksum{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[40]
+	mi := &file_fletch_v1_graph_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3977,7 +4053,7 @@ func (x *Checksum) String() string {
 func (*Checksum) ProtoMessage() {}
 
 func (x *Checksum) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[40]
+	mi := &file_fletch_v1_graph_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3990,7 +4066,7 @@ func (x *Checksum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checksum.ProtoReflect.Descriptor instead.
 func (*Checksum) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{40}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Checksum) GetNode() int32 {
@@ -4033,7 +4109,7 @@ type Folded struct {
 
 func (x *Folded) Reset() {
 	*x = Folded{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[41]
+	mi := &file_fletch_v1_graph_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4045,7 +4121,7 @@ func (x *Folded) String() string {
 func (*Folded) ProtoMessage() {}
 
 func (x *Folded) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[41]
+	mi := &file_fletch_v1_graph_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4058,7 +4134,7 @@ func (x *Folded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Folded.ProtoReflect.Descriptor instead.
 func (*Folded) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{41}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Folded) GetExchange() int32 {
@@ -4100,7 +4176,7 @@ type Frequent struct {
 
 func (x *Frequent) Reset() {
 	*x = Frequent{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[42]
+	mi := &file_fletch_v1_graph_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4112,7 +4188,7 @@ func (x *Frequent) String() string {
 func (*Frequent) ProtoMessage() {}
 
 func (x *Frequent) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[42]
+	mi := &file_fletch_v1_graph_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4125,7 +4201,7 @@ func (x *Frequent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frequent.ProtoReflect.Descriptor instead.
 func (*Frequent) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{42}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Frequent) GetExchange() int32 {
@@ -4162,7 +4238,7 @@ type Quarantine struct {
 
 func (x *Quarantine) Reset() {
 	*x = Quarantine{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[43]
+	mi := &file_fletch_v1_graph_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4174,7 +4250,7 @@ func (x *Quarantine) String() string {
 func (*Quarantine) ProtoMessage() {}
 
 func (x *Quarantine) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[43]
+	mi := &file_fletch_v1_graph_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4187,7 +4263,7 @@ func (x *Quarantine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quarantine.ProtoReflect.Descriptor instead.
 func (*Quarantine) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{43}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Quarantine) GetRecords() []byte {
@@ -4239,7 +4315,7 @@ type LostInput struct {
 
 func (x *LostInput) Reset() {
 	*x = LostInput{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[44]
+	mi := &file_fletch_v1_graph_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4251,7 +4327,7 @@ func (x *LostInput) String() string {
 func (*LostInput) ProtoMessage() {}
 
 func (x *LostInput) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[44]
+	mi := &file_fletch_v1_graph_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4264,7 +4340,7 @@ func (x *LostInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostInput.ProtoReflect.Descriptor instead.
 func (*LostInput) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{44}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *LostInput) GetFiles() int64 {
@@ -4306,7 +4382,7 @@ var File_fletch_v1_graph_proto protoreflect.FileDescriptor
 
 const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\n" +
-	"\x15fletch/v1/graph.proto\x12\tfletch.v1\"\x96\x03\n" +
+	"\x15fletch/v1/graph.proto\x12\tfletch.v1\"\xbd\x03\n" +
 	"\x05Graph\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12%\n" +
 	"\x05nodes\x18\x02 \x03(\v2\x0f.fletch.v1.NodeR\x05nodes\x120\n" +
@@ -4320,7 +4396,11 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\vsplit_bytes\x18\r \x01(\x03R\n" +
 	"splitBytes\x12$\n" +
 	"\x03run\x18\x0e \x01(\v2\x12.fletch.v1.RunSpecR\x03run\x12)\n" +
-	"\x10fixed_partitions\x18\x0f \x01(\bR\x0ffixedPartitionsJ\x04\b\x05\x10\bJ\x04\b\f\x10\r\"\xa1\x03\n" +
+	"\x10fixed_partitions\x18\x0f \x01(\bR\x0ffixedPartitions\x12%\n" +
+	"\x05flags\x18\x10 \x03(\v2\x0f.fletch.v1.FlagR\x05flagsJ\x04\b\x05\x10\bJ\x04\b\f\x10\r\"2\n" +
+	"\x04Flag\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\fR\x04name\x12\x16\n" +
+	"\x06digest\x18\x02 \x01(\fR\x06digest\"\xa1\x03\n" +
 	"\aRunSpec\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x10\n" +
 	"\x03dir\x18\x02 \x01(\fR\x03dir\x12\x1f\n" +
@@ -4430,7 +4510,7 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\aaddress\x18\x05 \x01(\x06R\aaddress\"?\n" +
 	"\x05Calls\x12 \n" +
 	"\vconcurrency\x18\x01 \x01(\x05R\vconcurrency\x12\x14\n" +
-	"\x05saved\x18\x02 \x01(\fR\x05saved\"\x9f\x02\n" +
+	"\x05saved\x18\x02 \x01(\fR\x05saved\"\xda\x02\n" +
 	"\x05Input\x12\x1a\n" +
 	"\bpatterns\x18\x01 \x03(\fR\bpatterns\x12\x14\n" +
 	"\x05items\x18\x02 \x01(\x03R\x05items\x12\x1d\n" +
@@ -4443,7 +4523,10 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\x0ftables_as_files\x18\b \x01(\bR\rtablesAsFiles\x12\x19\n" +
 	"\bonly_new\x18\t \x01(\bR\aonlyNew\x12\x14\n" +
 	"\x05table\x18\n" +
-	" \x01(\fR\x05table\"\x90\x02\n" +
+	" \x01(\fR\x05table\x12\x18\n" +
+	"\arereads\x18\v \x01(\bR\arereads\x12\x1f\n" +
+	"\vequal_files\x18\f \x01(\bR\n" +
+	"equalFiles\"\x90\x02\n" +
 	"\x05Found\x12\x14\n" +
 	"\x05files\x18\x01 \x01(\x03R\x05files\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x19\n" +
@@ -4759,122 +4842,124 @@ func file_fletch_v1_graph_proto_rawDescGZIP() []byte {
 }
 
 var file_fletch_v1_graph_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_fletch_v1_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
+var file_fletch_v1_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
 var file_fletch_v1_graph_proto_goTypes = []any{
 	(Step_Kind)(0),            // 0: fletch.v1.Step.Kind
 	(StepResult_Published)(0), // 1: fletch.v1.StepResult.Published
 	(*Graph)(nil),             // 2: fletch.v1.Graph
-	(*RunSpec)(nil),           // 3: fletch.v1.RunSpec
-	(*RunProgress)(nil),       // 4: fletch.v1.RunProgress
-	(*StagedTotals)(nil),      // 5: fletch.v1.StagedTotals
-	(*Checkpoints)(nil),       // 6: fletch.v1.Checkpoints
-	(*Earlier)(nil),           // 7: fletch.v1.Earlier
-	(*Stored)(nil),            // 8: fletch.v1.Stored
-	(*Seal)(nil),              // 9: fletch.v1.Seal
-	(*Checkpoint)(nil),        // 10: fletch.v1.Checkpoint
-	(*Loop)(nil),              // 11: fletch.v1.Loop
-	(*Node)(nil),              // 12: fletch.v1.Node
-	(*Needs)(nil),             // 13: fletch.v1.Needs
-	(*Sort)(nil),              // 14: fletch.v1.Sort
-	(*Connector)(nil),         // 15: fletch.v1.Connector
-	(*Calls)(nil),             // 16: fletch.v1.Calls
-	(*Input)(nil),             // 17: fletch.v1.Input
-	(*Found)(nil),             // 18: fletch.v1.Found
-	(*Shuffle)(nil),           // 19: fletch.v1.Shuffle
-	(*Location)(nil),          // 20: fletch.v1.Location
-	(*FileRange)(nil),         // 21: fletch.v1.FileRange
-	(*Split)(nil),             // 22: fletch.v1.Split
-	(*NodeSplits)(nil),        // 23: fletch.v1.NodeSplits
-	(*Stage)(nil),             // 24: fletch.v1.Stage
-	(*Transfer)(nil),          // 25: fletch.v1.Transfer
-	(*KeyFilter)(nil),         // 26: fletch.v1.KeyFilter
-	(*Condition)(nil),         // 27: fletch.v1.Condition
-	(*Skew)(nil),              // 28: fletch.v1.Skew
-	(*Task)(nil),              // 29: fletch.v1.Task
-	(*Coalesced)(nil),         // 30: fletch.v1.Coalesced
-	(*Orders)(nil),            // 31: fletch.v1.Orders
-	(*Step)(nil),              // 32: fletch.v1.Step
-	(*StepResult)(nil),        // 33: fletch.v1.StepResult
-	(*Listing)(nil),           // 34: fletch.v1.Listing
-	(*NodeFound)(nil),         // 35: fletch.v1.NodeFound
-	(*Metrics)(nil),           // 36: fletch.v1.Metrics
-	(*CallCounts)(nil),        // 37: fletch.v1.CallCounts
-	(*ShuffleOutput)(nil),     // 38: fletch.v1.ShuffleOutput
-	(*Part)(nil),              // 39: fletch.v1.Part
-	(*Result)(nil),            // 40: fletch.v1.Result
-	(*Tally)(nil),             // 41: fletch.v1.Tally
-	(*Checksum)(nil),          // 42: fletch.v1.Checksum
-	(*Folded)(nil),            // 43: fletch.v1.Folded
-	(*Frequent)(nil),          // 44: fletch.v1.Frequent
-	(*Quarantine)(nil),        // 45: fletch.v1.Quarantine
-	(*LostInput)(nil),         // 46: fletch.v1.LostInput
-	nil,                       // 47: fletch.v1.Result.CountersEntry
+	(*Flag)(nil),              // 3: fletch.v1.Flag
+	(*RunSpec)(nil),           // 4: fletch.v1.RunSpec
+	(*RunProgress)(nil),       // 5: fletch.v1.RunProgress
+	(*StagedTotals)(nil),      // 6: fletch.v1.StagedTotals
+	(*Checkpoints)(nil),       // 7: fletch.v1.Checkpoints
+	(*Earlier)(nil),           // 8: fletch.v1.Earlier
+	(*Stored)(nil),            // 9: fletch.v1.Stored
+	(*Seal)(nil),              // 10: fletch.v1.Seal
+	(*Checkpoint)(nil),        // 11: fletch.v1.Checkpoint
+	(*Loop)(nil),              // 12: fletch.v1.Loop
+	(*Node)(nil),              // 13: fletch.v1.Node
+	(*Needs)(nil),             // 14: fletch.v1.Needs
+	(*Sort)(nil),              // 15: fletch.v1.Sort
+	(*Connector)(nil),         // 16: fletch.v1.Connector
+	(*Calls)(nil),             // 17: fletch.v1.Calls
+	(*Input)(nil),             // 18: fletch.v1.Input
+	(*Found)(nil),             // 19: fletch.v1.Found
+	(*Shuffle)(nil),           // 20: fletch.v1.Shuffle
+	(*Location)(nil),          // 21: fletch.v1.Location
+	(*FileRange)(nil),         // 22: fletch.v1.FileRange
+	(*Split)(nil),             // 23: fletch.v1.Split
+	(*NodeSplits)(nil),        // 24: fletch.v1.NodeSplits
+	(*Stage)(nil),             // 25: fletch.v1.Stage
+	(*Transfer)(nil),          // 26: fletch.v1.Transfer
+	(*KeyFilter)(nil),         // 27: fletch.v1.KeyFilter
+	(*Condition)(nil),         // 28: fletch.v1.Condition
+	(*Skew)(nil),              // 29: fletch.v1.Skew
+	(*Task)(nil),              // 30: fletch.v1.Task
+	(*Coalesced)(nil),         // 31: fletch.v1.Coalesced
+	(*Orders)(nil),            // 32: fletch.v1.Orders
+	(*Step)(nil),              // 33: fletch.v1.Step
+	(*StepResult)(nil),        // 34: fletch.v1.StepResult
+	(*Listing)(nil),           // 35: fletch.v1.Listing
+	(*NodeFound)(nil),         // 36: fletch.v1.NodeFound
+	(*Metrics)(nil),           // 37: fletch.v1.Metrics
+	(*CallCounts)(nil),        // 38: fletch.v1.CallCounts
+	(*ShuffleOutput)(nil),     // 39: fletch.v1.ShuffleOutput
+	(*Part)(nil),              // 40: fletch.v1.Part
+	(*Result)(nil),            // 41: fletch.v1.Result
+	(*Tally)(nil),             // 42: fletch.v1.Tally
+	(*Checksum)(nil),          // 43: fletch.v1.Checksum
+	(*Folded)(nil),            // 44: fletch.v1.Folded
+	(*Frequent)(nil),          // 45: fletch.v1.Frequent
+	(*Quarantine)(nil),        // 46: fletch.v1.Quarantine
+	(*LostInput)(nil),         // 47: fletch.v1.LostInput
+	nil,                       // 48: fletch.v1.Result.CountersEntry
 }
 var file_fletch_v1_graph_proto_depIdxs = []int32{
-	12, // 0: fletch.v1.Graph.nodes:type_name -> fletch.v1.Node
-	6,  // 1: fletch.v1.Graph.checkpoints:type_name -> fletch.v1.Checkpoints
-	7,  // 2: fletch.v1.Graph.earlier:type_name -> fletch.v1.Earlier
-	3,  // 3: fletch.v1.Graph.run:type_name -> fletch.v1.RunSpec
-	4,  // 4: fletch.v1.RunSpec.progress:type_name -> fletch.v1.RunProgress
-	5,  // 5: fletch.v1.RunProgress.staged:type_name -> fletch.v1.StagedTotals
-	5,  // 6: fletch.v1.RunProgress.earlier:type_name -> fletch.v1.StagedTotals
-	8,  // 7: fletch.v1.Earlier.stored:type_name -> fletch.v1.Stored
-	9,  // 8: fletch.v1.Stored.seal:type_name -> fletch.v1.Seal
-	39, // 9: fletch.v1.Seal.pieces:type_name -> fletch.v1.Part
-	39, // 10: fletch.v1.Seal.quarantine:type_name -> fletch.v1.Part
-	42, // 11: fletch.v1.Seal.checksums:type_name -> fletch.v1.Checksum
-	17, // 12: fletch.v1.Node.source:type_name -> fletch.v1.Input
-	19, // 13: fletch.v1.Node.exchange:type_name -> fletch.v1.Shuffle
-	20, // 14: fletch.v1.Node.sink:type_name -> fletch.v1.Location
-	16, // 15: fletch.v1.Node.calls:type_name -> fletch.v1.Calls
-	15, // 16: fletch.v1.Node.connector:type_name -> fletch.v1.Connector
-	10, // 17: fletch.v1.Node.checkpoint:type_name -> fletch.v1.Checkpoint
-	11, // 18: fletch.v1.Node.loop:type_name -> fletch.v1.Loop
-	14, // 19: fletch.v1.Node.sort:type_name -> fletch.v1.Sort
-	13, // 20: fletch.v1.Node.needs:type_name -> fletch.v1.Needs
-	18, // 21: fletch.v1.Input.found:type_name -> fletch.v1.Found
-	21, // 22: fletch.v1.Split.files:type_name -> fletch.v1.FileRange
-	22, // 23: fletch.v1.NodeSplits.splits:type_name -> fletch.v1.Split
-	27, // 24: fletch.v1.Stage.conditions:type_name -> fletch.v1.Condition
-	26, // 25: fletch.v1.Stage.filter:type_name -> fletch.v1.KeyFilter
-	25, // 26: fletch.v1.Stage.transfers:type_name -> fletch.v1.Transfer
-	22, // 27: fletch.v1.Task.split:type_name -> fletch.v1.Split
-	32, // 28: fletch.v1.Task.step:type_name -> fletch.v1.Step
-	31, // 29: fletch.v1.Task.orders:type_name -> fletch.v1.Orders
-	30, // 30: fletch.v1.Task.coalesced:type_name -> fletch.v1.Coalesced
-	39, // 31: fletch.v1.Orders.pieces:type_name -> fletch.v1.Part
-	39, // 32: fletch.v1.Orders.quarantine:type_name -> fletch.v1.Part
-	42, // 33: fletch.v1.Orders.checksums:type_name -> fletch.v1.Checksum
-	39, // 34: fletch.v1.Orders.skip:type_name -> fletch.v1.Part
-	0,  // 35: fletch.v1.Step.kind:type_name -> fletch.v1.Step.Kind
-	39, // 36: fletch.v1.Step.parts:type_name -> fletch.v1.Part
-	39, // 37: fletch.v1.Step.quarantine:type_name -> fletch.v1.Part
-	34, // 38: fletch.v1.StepResult.listing:type_name -> fletch.v1.Listing
-	1,  // 39: fletch.v1.StepResult.published:type_name -> fletch.v1.StepResult.Published
-	23, // 40: fletch.v1.Listing.splits:type_name -> fletch.v1.NodeSplits
-	35, // 41: fletch.v1.Listing.found:type_name -> fletch.v1.NodeFound
-	7,  // 42: fletch.v1.Listing.earlier:type_name -> fletch.v1.Earlier
-	4,  // 43: fletch.v1.Listing.progress:type_name -> fletch.v1.RunProgress
-	18, // 44: fletch.v1.NodeFound.found:type_name -> fletch.v1.Found
-	37, // 45: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
-	38, // 46: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
-	39, // 47: fletch.v1.Result.parts:type_name -> fletch.v1.Part
-	47, // 48: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
-	36, // 49: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
-	45, // 50: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
-	44, // 51: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
-	33, // 52: fletch.v1.Result.step:type_name -> fletch.v1.StepResult
-	43, // 53: fletch.v1.Result.folded:type_name -> fletch.v1.Folded
-	42, // 54: fletch.v1.Result.checksums:type_name -> fletch.v1.Checksum
-	41, // 55: fletch.v1.Result.tallies:type_name -> fletch.v1.Tally
-	39, // 56: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
-	39, // 57: fletch.v1.Quarantine.ids:type_name -> fletch.v1.Part
-	46, // 58: fletch.v1.Quarantine.lost:type_name -> fletch.v1.LostInput
-	59, // [59:59] is the sub-list for method output_type
-	59, // [59:59] is the sub-list for method input_type
-	59, // [59:59] is the sub-list for extension type_name
-	59, // [59:59] is the sub-list for extension extendee
-	0,  // [0:59] is the sub-list for field type_name
+	13, // 0: fletch.v1.Graph.nodes:type_name -> fletch.v1.Node
+	7,  // 1: fletch.v1.Graph.checkpoints:type_name -> fletch.v1.Checkpoints
+	8,  // 2: fletch.v1.Graph.earlier:type_name -> fletch.v1.Earlier
+	4,  // 3: fletch.v1.Graph.run:type_name -> fletch.v1.RunSpec
+	3,  // 4: fletch.v1.Graph.flags:type_name -> fletch.v1.Flag
+	5,  // 5: fletch.v1.RunSpec.progress:type_name -> fletch.v1.RunProgress
+	6,  // 6: fletch.v1.RunProgress.staged:type_name -> fletch.v1.StagedTotals
+	6,  // 7: fletch.v1.RunProgress.earlier:type_name -> fletch.v1.StagedTotals
+	9,  // 8: fletch.v1.Earlier.stored:type_name -> fletch.v1.Stored
+	10, // 9: fletch.v1.Stored.seal:type_name -> fletch.v1.Seal
+	40, // 10: fletch.v1.Seal.pieces:type_name -> fletch.v1.Part
+	40, // 11: fletch.v1.Seal.quarantine:type_name -> fletch.v1.Part
+	43, // 12: fletch.v1.Seal.checksums:type_name -> fletch.v1.Checksum
+	18, // 13: fletch.v1.Node.source:type_name -> fletch.v1.Input
+	20, // 14: fletch.v1.Node.exchange:type_name -> fletch.v1.Shuffle
+	21, // 15: fletch.v1.Node.sink:type_name -> fletch.v1.Location
+	17, // 16: fletch.v1.Node.calls:type_name -> fletch.v1.Calls
+	16, // 17: fletch.v1.Node.connector:type_name -> fletch.v1.Connector
+	11, // 18: fletch.v1.Node.checkpoint:type_name -> fletch.v1.Checkpoint
+	12, // 19: fletch.v1.Node.loop:type_name -> fletch.v1.Loop
+	15, // 20: fletch.v1.Node.sort:type_name -> fletch.v1.Sort
+	14, // 21: fletch.v1.Node.needs:type_name -> fletch.v1.Needs
+	19, // 22: fletch.v1.Input.found:type_name -> fletch.v1.Found
+	22, // 23: fletch.v1.Split.files:type_name -> fletch.v1.FileRange
+	23, // 24: fletch.v1.NodeSplits.splits:type_name -> fletch.v1.Split
+	28, // 25: fletch.v1.Stage.conditions:type_name -> fletch.v1.Condition
+	27, // 26: fletch.v1.Stage.filter:type_name -> fletch.v1.KeyFilter
+	26, // 27: fletch.v1.Stage.transfers:type_name -> fletch.v1.Transfer
+	23, // 28: fletch.v1.Task.split:type_name -> fletch.v1.Split
+	33, // 29: fletch.v1.Task.step:type_name -> fletch.v1.Step
+	32, // 30: fletch.v1.Task.orders:type_name -> fletch.v1.Orders
+	31, // 31: fletch.v1.Task.coalesced:type_name -> fletch.v1.Coalesced
+	40, // 32: fletch.v1.Orders.pieces:type_name -> fletch.v1.Part
+	40, // 33: fletch.v1.Orders.quarantine:type_name -> fletch.v1.Part
+	43, // 34: fletch.v1.Orders.checksums:type_name -> fletch.v1.Checksum
+	40, // 35: fletch.v1.Orders.skip:type_name -> fletch.v1.Part
+	0,  // 36: fletch.v1.Step.kind:type_name -> fletch.v1.Step.Kind
+	40, // 37: fletch.v1.Step.parts:type_name -> fletch.v1.Part
+	40, // 38: fletch.v1.Step.quarantine:type_name -> fletch.v1.Part
+	35, // 39: fletch.v1.StepResult.listing:type_name -> fletch.v1.Listing
+	1,  // 40: fletch.v1.StepResult.published:type_name -> fletch.v1.StepResult.Published
+	24, // 41: fletch.v1.Listing.splits:type_name -> fletch.v1.NodeSplits
+	36, // 42: fletch.v1.Listing.found:type_name -> fletch.v1.NodeFound
+	8,  // 43: fletch.v1.Listing.earlier:type_name -> fletch.v1.Earlier
+	5,  // 44: fletch.v1.Listing.progress:type_name -> fletch.v1.RunProgress
+	19, // 45: fletch.v1.NodeFound.found:type_name -> fletch.v1.Found
+	38, // 46: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
+	39, // 47: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
+	40, // 48: fletch.v1.Result.parts:type_name -> fletch.v1.Part
+	48, // 49: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
+	37, // 50: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
+	46, // 51: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
+	45, // 52: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
+	34, // 53: fletch.v1.Result.step:type_name -> fletch.v1.StepResult
+	44, // 54: fletch.v1.Result.folded:type_name -> fletch.v1.Folded
+	43, // 55: fletch.v1.Result.checksums:type_name -> fletch.v1.Checksum
+	42, // 56: fletch.v1.Result.tallies:type_name -> fletch.v1.Tally
+	40, // 57: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
+	40, // 58: fletch.v1.Quarantine.ids:type_name -> fletch.v1.Part
+	47, // 59: fletch.v1.Quarantine.lost:type_name -> fletch.v1.LostInput
+	60, // [60:60] is the sub-list for method output_type
+	60, // [60:60] is the sub-list for method input_type
+	60, // [60:60] is the sub-list for extension type_name
+	60, // [60:60] is the sub-list for extension extendee
+	0,  // [0:60] is the sub-list for field type_name
 }
 
 func init() { file_fletch_v1_graph_proto_init() }
@@ -4888,7 +4973,7 @@ func file_fletch_v1_graph_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fletch_v1_graph_proto_rawDesc), len(file_fletch_v1_graph_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   46,
+			NumMessages:   47,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1850,6 +1850,7 @@ type LogCommand_Fail struct {
 	Plan          *JobPlan `protobuf:"bytes,10,opt,name=plan,proto3" json:"plan,omitempty"`
 	Splits        []*Split `protobuf:"bytes,11,rep,name=splits,proto3" json:"splits,omitempty"`
 	ExceededBytes int64    `protobuf:"varint,12,opt,name=exceeded_bytes,json=exceededBytes,proto3" json:"exceeded_bytes,omitempty"`
+	Ending        uint32   `protobuf:"varint,13,opt,name=ending,proto3" json:"ending,omitempty"` // state.Ending
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1964,6 +1965,13 @@ func (x *LogCommand_Fail) GetSplits() []*Split {
 func (x *LogCommand_Fail) GetExceededBytes() int64 {
 	if x != nil {
 		return x.ExceededBytes
+	}
+	return 0
+}
+
+func (x *LogCommand_Fail) GetEnding() uint32 {
+	if x != nil {
+		return x.Ending
 	}
 	return 0
 }
@@ -4381,7 +4389,7 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\fMigratedPart\x12\x10\n" +
 	"\x03try\x18\x01 \x01(\x06R\x03try\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x12\n" +
-	"\x04last\x18\x03 \x01(\bR\x04last\"\xac#\n" +
+	"\x04last\x18\x03 \x01(\bR\x04last\"\xc4#\n" +
 	"\n" +
 	"LogCommand\x126\n" +
 	"\x06submit\x18\x01 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x06submit\x120\n" +
@@ -4448,7 +4456,7 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\x06result\x18\x02 \x01(\v2\x11.fletch.v1.ResultR\x06result\x12\x16\n" +
 	"\x06worker\x18\x03 \x01(\tR\x06worker\x12\x14\n" +
 	"\x05epoch\x18\x04 \x01(\x04R\x05epoch\x12,\n" +
-	"\x12ordered_unix_nanos\x18\x05 \x01(\x03R\x10orderedUnixNanos\x1a\xc8\x03\n" +
+	"\x12ordered_unix_nanos\x18\x05 \x01(\x03R\x10orderedUnixNanos\x1a\xe0\x03\n" +
 	"\x04Fail\x126\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1c.fletch.v1.ReplicatedAttemptR\aattempt\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\rR\x05class\x12\x18\n" +
@@ -4462,7 +4470,8 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\x04plan\x18\n" +
 	" \x01(\v2\x12.fletch.v1.JobPlanR\x04plan\x12(\n" +
 	"\x06splits\x18\v \x03(\v2\x10.fletch.v1.SplitR\x06splits\x12%\n" +
-	"\x0eexceeded_bytes\x18\f \x01(\x03R\rexceededBytes\x1a\x1b\n" +
+	"\x0eexceeded_bytes\x18\f \x01(\x03R\rexceededBytes\x12\x16\n" +
+	"\x06ending\x18\r \x01(\rR\x06ending\x1a\x1b\n" +
 	"\aPublish\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x1aY\n" +
 	"\tPublished\x12\x10\n" +

@@ -28,6 +28,7 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 		fail := &api.LogCommand_Fail{
 			Attempt: attemptOf(c.Attempt), Class: uint32(c.Class), Message: api.Text(c.Message), Worker: api.Text(c.Worker), Epoch: c.Epoch,
 			OrderedUnixNanos: nanos(c.Ordered), Running: runningOf(c.Running), Damaged: c.Damaged, Plan: api.JobPlanOf(c.Replan.Plan),
+			Ending: uint32(c.Ending),
 			Splits: api.EachAt(c.Replan.Splits, api.SplitOf), Lost: api.Each(c.Lost, attemptOf), ExceededBytes: c.ExceededBytes,
 		}
 		return &api.LogCommand{Command: &api.LogCommand_Fail_{Fail: fail}, AtUnixNanos: nanos(c.At)}, nil
@@ -117,6 +118,7 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 			Attempt: attempt(c.Fail.GetAttempt()), Class: class, Message: c.Fail.GetMessage(), Worker: c.Fail.GetWorker(), Epoch: c.Fail.GetEpoch(), At: at,
 			Ordered: timeOf(c.Fail.GetOrderedUnixNanos()), Running: running(c.Fail.GetRunning()), Damaged: c.Fail.GetDamaged(), Replan: replan,
 			Lost: api.Each(c.Fail.GetLost(), attempt), ExceededBytes: c.Fail.GetExceededBytes(),
+			Ending: state.Ending(c.Fail.GetEnding()),
 		}, cmp.Or(err, unread)
 	case *api.LogCommand_Publish_:
 		return state.Publish{Job: c.Publish.GetJob(), At: at}, nil

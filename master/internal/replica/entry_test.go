@@ -78,6 +78,7 @@ func commands() []state.Command {
 			Kind: state.WorkLost, Stage: 1, Worker: "w1", Drained: true, Store: "s3://b", Detail: "503", Micros: 2,
 		}},
 		state.Abort{Job: "a", Ending: state.RolledBack},
+		state.Fail{Attempt: commit.Attempt, Ending: state.Stopped},
 		state.Lose{Worker: "w1", Drained: true},
 		state.Expire{Job: "a", At: at},
 		state.Audit{User: "ann", Action: "add master", Subject: "m4", At: at},

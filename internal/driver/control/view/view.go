@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"fletch/fault"
 	"fletch/internal/base/diag/warning"
 	"fletch/internal/base/plan"
 	"fletch/internal/driver/render"
@@ -74,6 +75,7 @@ func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 	}
 	if err := j.Err(); err != nil {
 		out.Error = err.Error()
+		out.Stopped = fault.IsStop(err)
 	}
 	for _, e := range j.Events {
 		out.Events = append(out.Events, report.Event{Time: e.At, Text: e.Text})

@@ -1,0 +1,46 @@
+// Package jobflags computes plan.Flags from the arguments of a job. A CommandLine assigns the arguments to flags, and
+// the names of the job's inputs and outputs decide which parts of their values count. It looks at no file.
+//
+// Two commands with equal Flags may skip each other's input, and two with different Flags only stop. So whatever is in
+// doubt counts. docs/internals/runs.md has the model.
+package jobflags
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+
+	"fletch/internal/base/plan"
+)
+
+// Flags returns the flags of the job that has a graph, or nil if it has none. ignored has the names of the flags that
+// select no rows. dir is the working directory, to which the paths in the graph and in the arguments may be relative.
+func (c CommandLine) Flags(g *plan.Graph, ignored []string, dir string) plan.Flags {
+	if len(c.Args) == 0 && len(ignored) == 0 {
+		return nil
+	}
+	flags := plan.Flags{}
+	for _, name := range ignored {
+		flags[strings.TrimLeft(name, "-")] = plan.IgnoredFlag
+	}
+	isIgnored := func(name string) bool { return flags[name] == plan.IgnoredFlag }
+	names := namesOf(g, dir)
+	for name, values := range c.values(isIgnored) {
+		if !isIgnored(name) {
+			flags[name] = digest(values, names)
+		}
+	}
+	return flags
+}
+
+// digest returns a short hash of the values of one flag.
+func digest(values []string, names *names) string {
+	for i, value := range values {
+		values[i] = names.normalize(value)
+	}
+	// The number of inputs and outputs does not count either.
+	values = slices.CompactFunc(values, func(a, b string) bool { return a == b && strings.Contains(a, leftOut) })
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q", values))
+	return fmt.Sprintf("%x", sum[:4])
+}
