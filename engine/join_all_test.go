@@ -143,7 +143,7 @@ func TestJoinAllIgnoresTheOrderOfItsList(t *testing.T) {
 	graphOf := func(order ...int) *plan.Graph {
 		job := engine.NewJob("join")
 		ring, stops := links(job, 10), engine.Range(job, 0, 3)
-		sink(engine.JoinAll(func(r *route) inputs {
+		writeNowhere(engine.JoinAll(func(r *route) inputs {
 			all := inputs{
 				engine.In(&r.First, ring, engine.Equal(&r.First.To, &r.Stop)),
 				engine.In(&r.Second, ring, engine.Equal(&r.Second.From, &r.Stop)),

@@ -67,7 +67,7 @@ func TestMatchRecords(t *testing.T) {
 				change(all)
 			}
 			job := engine.NewJob("slice")
-			sink(engine.FromSlice(job, all))
+			writeNowhere(engine.FromSlice(job, all))
 			return job, nil
 		}
 	}
@@ -103,7 +103,7 @@ func TestMatchSmall(t *testing.T) {
 			words := c.first
 			_, err := again(func([]string) (*engine.Job, error) {
 				job := engine.NewJob("sorted")
-				sink(engine.SortBy(engine.FromSlice(job, strings.Fields(words)), engine.Asc(func(word string) string { return word })))
+				writeNowhere(engine.SortBy(engine.FromSlice(job, strings.Fields(words)), engine.Asc(func(word string) string { return word })))
 				words = c.then
 				return job, nil
 			})
@@ -122,7 +122,7 @@ func TestMatchNumbers(t *testing.T) {
 		job := engine.NewJob("numbers")
 		sampled := engine.Sample(engine.Range(job, 0, 100_000), 0.1*float64(call), uint64(call))
 		results = append(results, engine.TopN(sampled, 10*call, engine.Asc(func(n int64) int64 { return n })))
-		sink(results[call-1])
+		writeNowhere(results[call-1])
 		return job, nil
 	})
 	if err != nil {
@@ -139,7 +139,7 @@ func TestSubmitted(t *testing.T) {
 	declare := func([]string) (*engine.Job, error) {
 		job := engine.NewJob("time")
 		times = append(times, job.Submitted())
-		sink(engine.Range(job, 0, 1))
+		writeNowhere(engine.Range(job, 0, 1))
 		return job, nil
 	}
 	before := time.Now()
@@ -151,8 +151,8 @@ func TestSubmitted(t *testing.T) {
 	}
 }
 
-// sink writes records nowhere.
-func sink[T any](in engine.Dataset[T]) {
+// writeNowhere adds a sink that never writes.
+func writeNowhere[T any](in engine.Dataset[T]) {
 	engine.To(in, engine.Sink[T]{Op: "sink", Location: plan.Location{Path: "mem:sink"}, Open: func(*engine.Task, io.Writer) (engine.Writer, error) {
 		return nil, errors.New("nothing is written")
 	}})
