@@ -3,6 +3,7 @@ package engine_test
 import (
 	"context"
 	"flag"
+	"io"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -109,6 +110,18 @@ func TestFlagsOfAJob(t *testing.T) {
 	other := graphOfJob(t, declare("--in", "in", "--out", "lake", "--region", "us")).Flags
 	if got := other.ChangedSince(want); !slices.Equal(got, []string{"region"}) {
 		t.Errorf("the flags %q differ, want region", got)
+	}
+}
+
+func TestOnlyKeepsDeclarations(t *testing.T) {
+	job := engine.NewJob("only")
+	job.IgnoreFlags("at")
+	lines := textio.Read(job, "in")
+	engine.AllowRereading(lines)
+	open := func(*engine.Task, io.Writer) (engine.Writer, error) { return nil, io.ErrClosedPipe }
+	g := graphOfJob(t, engine.Only(lines, engine.Sink[string]{Op: "unopened", Location: location(t), Open: open}))
+	if g.Flags["at"] != plan.IgnoredFlag || !g.Nodes[0].Source.Rereads {
+		t.Errorf("the copy has the flags %v and the source %+v", g.Flags, g.Nodes[0].Source)
 	}
 }
 
