@@ -21,7 +21,6 @@ import (
 	"fletch/internal/base/plan"
 	"fletch/internal/base/sys/confine"
 	"fletch/internal/cluster/api"
-	"fletch/internal/driver/commit/decide"
 	_ "fletch/internal/driver/commit/dirclient" // commits outputs by manifest
 	"fletch/internal/driver/commit/steps"
 )
@@ -141,7 +140,7 @@ func classify(kind api.Step_Kind, err error, result *api.StepResult) {
 		result.Conclusive = true // the submitter acts on it
 		return
 	}
-	if decide.IsStop(err) { // every worker would find the same
+	if fault.IsStop(err) { // every worker would find the same
 		result.Conclusive = true
 		return
 	}

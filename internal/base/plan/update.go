@@ -13,8 +13,6 @@ type Update struct {
 	// Roots are the directories in which the job's new files were listed.
 	Roots     []Root    `json:"roots,omitempty"`
 	Positions []Advance `json:"positions,omitempty"`
-	// Repairs says that the records are from later versions of files than those of the run's other outputs, as the user has asked.
-	Repairs bool `json:"repairs,omitempty"`
 	// Repeats lets the commit happen although the output has Run, because it is a Repair.
 	Repeats bool `json:"repeats,omitempty"`
 	// Entry is added to the output's ledger, and is in the encoding of package ledger. It may be empty.

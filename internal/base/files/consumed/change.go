@@ -41,14 +41,14 @@ type Change struct {
 	// Removes has keys of any space that the list loses, unless they are among the entries. It is not encoded.
 	Removes map[Key]bool
 
-	// Of a copy:
-	job    string // that the list names instead of the one that applies the change
-	format int
+	job string // of a copy: the one that the list names instead of the one that applies the change
 }
 
 // An encoded Change has a head, the entries in the order of their keys, and the CRC32C of all this. The head is the format,
 // Extends as a byte, the base and, with spacesFormat, the space.
 const (
+	plainFormat, spacesFormat = 1, 2
+
 	headBytes = 2 + len(Base{})
 	sumBytes  = 4
 )
@@ -61,7 +61,7 @@ func (c *Change) Encode() string {
 
 // Head returns the part of the encoding that differs between the outputs of a job.
 func (c *Change) Head() []byte {
-	head := append([]byte{format, 0}, c.Base[:]...)
+	head := append([]byte{plainFormat, 0}, c.Base[:]...)
 	if c.Extends {
 		head[1] = 1
 	}
@@ -93,7 +93,7 @@ func Rebase(encoded string, head []byte) string {
 func decode(encoded string) (*Change, error) {
 	invalid := fault.Permanentf("the job's record of its new files is invalid: run the job again")
 	text, start, end := []byte(encoded), headBytes, len(encoded)-sumBytes
-	if end < headBytes || text[0] < format || text[0] > spacesFormat || text[1] > 1 {
+	if end < headBytes || text[0] < plainFormat || text[0] > spacesFormat || text[1] > 1 {
 		return nil, invalid
 	}
 	if text[0] == spacesFormat {
@@ -134,7 +134,7 @@ func ChangeFor(encoded string, m manifest.Manifest) (*Change, error) {
 func (c *Change) Apply(w io.Writer, name, job string, old io.Reader, m manifest.Manifest) (*manifest.Consumed, error) {
 	sum := crc32.New(castagnoli)
 	out := bufio.NewWriterSize(io.MultiWriter(w, sum), 64<<10)
-	d := &manifest.Consumed{Format: c.formatAfter(m), Job: cmp.Or(c.job, job), Name: name}
+	d := &manifest.Consumed{Format: format, Job: cmp.Or(c.job, job), Name: name}
 	write := func(e Entry) error {
 		d.Rows++
 		_, err := out.Write(append(out.AvailableBuffer(), e[:]...))
@@ -170,16 +170,6 @@ func (c *Change) Apply(w io.Writer, name, job string, old io.Reader, m manifest.
 	}
 	d.Bytes, d.CRC32C = int64(len(header))+d.Rows*entryBytes, fmt.Sprintf("%08x", sum.Sum32())
 	return d, nil
-}
-
-func (c *Change) formatAfter(m manifest.Manifest) int {
-	switch {
-	case c.Space != (Space{}):
-		return spacesFormat
-	case c.Extends:
-		return m.Consumed.Format
-	}
-	return max(c.format, format)
 }
 
 // Next returns what a commit leaves of the manifest m, with the state that follows: the caller extends it by the job's

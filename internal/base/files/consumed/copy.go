@@ -20,8 +20,7 @@ const copyMark = "copy "
 type copyHead struct {
 	Replaces string         `json:"replaces"` // the hash of the manifest that the copy may replace
 	State    manifest.State `json:"state"`
-	Job      string         `json:"job"`              // that has written the list. The copy keeps it, so that it has the original's Base.
-	Format   int            `json:"format,omitempty"` // of the list
+	Job      string         `json:"job"` // that has written the list. The copy keeps it, so that it has the original's Base.
 }
 
 func hashOf(m manifest.Manifest) string { return fmt.Sprintf("%x", sha256.Sum256(m.Encode())) }
@@ -41,7 +40,7 @@ func (o Output) CopyFor(replaced manifest.Manifest) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		head.Job, head.Format, list = d.Job, d.Format, all.Encode()
+		head.Job, list = d.Job, all.Encode()
 	}
 	text, err := json.Marshal(head)
 	return copyMark + string(text) + "\n" + list, err
@@ -60,7 +59,7 @@ func copied(encoded string, m manifest.Manifest) (_ manifest.State, list *Change
 		return m.Inherit(head.State), nil, nil
 	}
 	if list, err = decode(rest); err == nil {
-		list.job, list.format, list.Extends = head.Job, head.Format, false
+		list.job, list.Extends = head.Job, false
 	}
 	return m.Inherit(head.State), list, err
 }

@@ -35,11 +35,21 @@ func EntryOf(name string, size int64, version []byte) (e Entry) {
 // Key identifies the file in all its versions.
 func (e Entry) Key() Key { return Key(e[:keyBytes]) }
 
-// Version is a hash of a file's size and version.
-type Version [entryBytes - keyBytes]byte
+// Value returns the rest of the entry: the hash of a version, or what With has put there.
+func (e Entry) Value() uint32 { return binary.BigEndian.Uint32(e[keyBytes:]) }
 
-// Version returns the rest of the entry.
-func (e Entry) Version() Version { return Version(e[keyBytes:]) }
+// With returns an entry with the same key and another value.
+func (e Entry) With(value uint32) Entry {
+	binary.BigEndian.PutUint32(e[keyBytes:], value)
+	return e
+}
+
+// Salt stands for the arguments under which a file was consumed. A list has it combined with the file's version, so the
+// file matches only under these.
+type Salt uint32
+
+// Salted returns the entry that a list has for a file.
+func (e Entry) Salted(s Salt) Entry { return e.With(e.Value() ^ uint32(s)) }
 
 // Sorted sorts entries in place, and returns one for each key.
 func Sorted(entries []Entry) []Entry {

@@ -23,6 +23,7 @@ type List struct {
 	length int64   // in entries
 	firsts []Entry // of each block
 	space  Space
+	salts  map[Salt]bool // that match; if it is nil, only zero does
 	room   [readBlocks * blockEntries * entryBytes]byte
 }
 
@@ -42,9 +43,9 @@ func Open(file io.ReaderAt, d *manifest.Consumed) (*List, error) {
 	return l, nil
 }
 
-// In returns a view of the list that looks in another space.
-func (l *List) In(s Space) *List {
-	return &List{file: l.file, length: l.length, firsts: l.firsts, space: s}
+// In returns a view of the list that looks in another space, and in which a file matches with any of some salts.
+func (l *List) In(s Space, salts map[Salt]bool) *List {
+	return &List{file: l.file, length: l.length, firsts: l.firsts, space: s, salts: salts}
 }
 
 // Len returns the number of entries in all spaces.
@@ -60,8 +61,14 @@ type Query struct {
 	// Position is that of the file in the list, or -1. Same says that the list has this version of it.
 	Position int64
 	Same     bool
-	Version  Version // that the list has
+	Value    uint32 // that the list has
 }
+
+// Found reports whether the list has the file, in any version.
+func (q Query) Found() bool { return q.Position >= 0 }
+
+// Salt returns the salt with which the list has the file, provided that the version is the same.
+func (q Query) Salt() Salt { return Salt(q.Value ^ q.Entry.Value()) }
 
 // Find looks up one file.
 func (l *List) Find(e Entry) (position int64, same bool, err error) {
@@ -119,8 +126,8 @@ func (l *List) answer(queries []Query, from, to int64) error {
 		q := &queries[k]
 		i, found := sort.Find(len(text)/entryBytes, func(i int) int { return compare(q.Entry, Entry(text[i*entryBytes:])) })
 		if q.Position = -1; found {
-			stored := Entry(text[i*entryBytes:])
-			q.Position, q.Same, q.Version = from+int64(i), stored == q.Entry, stored.Version()
+			q.Position, q.Value = from+int64(i), Entry(text[i*entryBytes:]).Value()
+			q.Same = l.salts[q.Salt()] || l.salts == nil && q.Salt() == 0
 		}
 	}
 	return nil

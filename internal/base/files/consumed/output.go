@@ -26,7 +26,7 @@ type Output struct {
 	Manifest manifest.Manifest
 	// File is the list that the manifest describes. It is nil if there is none, or if it is missing. The caller closes it.
 	File File
-	// Occupied says that an output without a list has files that a job may have made from consumed ones.
+	// Occupied says that an output without a manifest has files of Fletch.
 	Occupied bool
 }
 

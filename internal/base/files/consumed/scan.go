@@ -11,10 +11,9 @@ import (
 
 // A list is the header, and then entries in the order of their keys. The manifest has its length and its checksum.
 const (
-	format = 1
-	// spacesFormat has the same layout. A reader of format 1 would find no key of another Space.
-	spacesFormat = 2
-	header       = "fletch-consumed\x01"
+	// format is the only one that is written. All have the same layout, but format 1 has no Space, and 2 no Salt.
+	format = 3
+	header = "fletch-consumed\x01"
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -30,9 +29,9 @@ func Damaged(d *manifest.Consumed, why string) error {
 // Check returns an error if a manifest describes a list that can't be read. Call it before the name or the size is used.
 func Check(d *manifest.Consumed) error {
 	switch size := d.Bytes - int64(len(header)); {
-	case d.Format > spacesFormat:
-		return fault.Permanentf("its list of consumed files has format %d, and this program knows only %d: build the job with a later release of Fletch", d.Format, spacesFormat)
-	case d.Format < format || !manifest.IsConsumed(d.Name) || d.Bytes < int64(len(header)) || size%entryBytes != 0 || size/entryBytes != d.Rows:
+	case d.Format > format:
+		return fault.Permanentf("its list of consumed files has format %d, and this program knows only %d: build the job with a later release of Fletch", d.Format, format)
+	case d.Format < 1 || !manifest.IsConsumed(d.Name) || d.Bytes < int64(len(header)) || size%entryBytes != 0 || size/entryBytes != d.Rows:
 		return Damaged(d, "has an invalid description in "+manifest.Name)
 	}
 	return nil

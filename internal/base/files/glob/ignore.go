@@ -8,7 +8,6 @@ import (
 
 	"github.com/bmatcuk/doublestar/v4"
 
-	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/plan/where"
 )
 
@@ -75,6 +74,3 @@ func names(part, name string) bool {
 }
 
 var everything = New("")
-
-// Occupies reports whether a name in an output is that of data, or of a list of consumed files.
-func Occupies(name string) bool { return manifest.IsConsumed(name) || !everything.Ignores(name) }

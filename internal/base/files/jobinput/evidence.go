@@ -2,182 +2,155 @@ package jobinput
 
 import (
 	"context"
-	"maps"
-	"path"
+	"fmt"
 	"slices"
-	"strings"
 
 	"fletch/fault"
-	"fletch/internal/base/files/consumed"
 	"fletch/internal/base/files/ledger"
 	"fletch/internal/base/files/listing"
 	"fletch/internal/base/files/localfs"
-	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/files/newfiles"
-	"fletch/internal/base/files/publish"
 	"fletch/internal/base/sys/vfs"
 )
 
 // examine gathers the evidence about the files. A run that takes only a step of a backlog opens only the files of that
-// step, unless some of these may not be new.
-func (n *newFiles) examine(ctx context.Context) error {
-	limit, deferred := n.scope.Limit, false
-	needsAll := slices.ContainsFunc(n.Outputs, func(o newfiles.Output) bool {
-		return o.Done || len(o.Restored)+len(o.Missed) > 0
-	})
-	for i := range n.Files {
-		f := &n.Files[i]
+// step, unless some of these may not be new, or the user answers a stop.
+func (t *trackedFiles) examine(ctx context.Context) error {
+	limit, deferred := t.scope.Limit, false
+	isRestored := slices.ContainsFunc(t.Outputs, func(o newfiles.Output) bool { return len(o.Restored) > 0 })
+	needsAll := isRestored || t.scope.Adopt || t.scope.Reread || t.needsConsumed()
+	for i := range t.Files {
+		f := &t.Files[i]
 		f.Deferred = !limit.Takes(f.Size) && !f.Original && !needsAll
 		deferred = deferred || f.Deferred
 	}
-	if err := n.gather(ctx); err != nil || !deferred || !slices.ContainsFunc(n.Files, newfiles.File.HasEvidence) {
+	if err := t.gather(ctx); err != nil || !deferred || !slices.ContainsFunc(t.Files, newfiles.File.HasEvidence) {
 		return err
 	}
-	for i := range n.Files {
-		n.Files[i].Deferred = false
+	for i := range t.Files {
+		t.Files[i].Deferred = false
 	}
-	return n.gather(ctx)
+	return t.gather(ctx)
 }
 
-func (n *newFiles) gather(ctx context.Context) error {
-	inputs, err := n.fingerprintAll(ctx)
+// gather asks each position about the names of the files, then about the parts among them, and then about contents.
+func (t *trackedFiles) gather(ctx context.Context) error {
+	if err := t.fingerprint(ctx); err != nil {
+		return err
+	}
+	parts, err := t.findParts(ctx)
 	if err != nil {
 		return err
 	}
-	hasGaps := slices.ContainsFunc(n.Outputs, func(o newfiles.Output) bool { return len(o.Gaps) > 0 })
-	needsReader := func(e ledger.Evidence) bool { return e.Known || hasGaps && len(e.Twins) > 0 }
-	for k, p := range n.positions {
-		evidence, err := p.Examine(ctx, inputs, n.Outputs[k].View, n.Roots)
-		if err == nil && !n.scope.Repairs && !n.Outputs[k].Done && slices.ContainsFunc(evidence, needsReader) {
-			err = p.FindReaders(ctx, inputs, evidence)
-		}
+	for k, p := range t.positions {
+		evidence, err := p.Examine(ctx, t.inputs(), t.Outputs[k].View)
 		if err != nil {
 			return err
 		}
-		for i := range n.Files {
-			n.Files[i].Evidence = append(n.Files[i].Evidence[:k], evidence[i])
+		if err := t.trace(ctx, p, parts, evidence); err != nil {
+			return err
+		}
+		if err := p.Compare(ctx, t.inputs(), evidence, t); err != nil {
+			return err
+		}
+		for i := range t.Files {
+			t.Files[i].Evidence = append(t.Files[i].Evidence[:k], evidence[i])
 		}
 	}
-	if err := n.findGone(ctx); err != nil {
-		return err
+	if t.scope.Loads { // its input is one delivery
+		return nil
 	}
-	return n.trace(ctx)
+	return t.findRepeated(ctx)
 }
 
-func (n *newFiles) fingerprintAll(ctx context.Context) ([]ledger.Input, error) {
-	indexes := make([]int, len(n.Files))
-	for i := range indexes {
-		indexes[i] = i
+func (t *trackedFiles) inputs() []ledger.Input {
+	inputs := make([]ledger.Input, len(t.Files))
+	for i := range t.Files {
+		inputs[i] = t.Files[i].Input
 	}
-	return listing.Each(indexes, maxFingerprints, func(i int) (_ ledger.Input, err error) {
-		f := &n.Files[i]
+	return inputs
+}
+
+// maxOpenFiles is how many files are read at once. In a store, each takes one or two round trips.
+const maxOpenFiles = 128
+
+// fingerprint takes the missing fingerprints of the files that are not deferred.
+func (t *trackedFiles) fingerprint(ctx context.Context) error {
+	var files []int
+	for i, f := range t.Files {
 		if !f.Deferred && f.Head == "" && f.Size > 0 {
-			f.Fingerprint, err = n.listed[i].Fingerprint(ctx)
+			files = append(files, i)
 		}
-		if fault.ClassOf(err) == fault.User || localfs.IsMissing(err) { // its task fails too, or quarantines it
-			return f.Input, nil
-		}
-		return f.Input, listing.UnlessPermanent(err)
-	})
+	}
+	return t.eachEnds(ctx, files, func(i int, ends ledger.Ends) { t.Files[i].Fingerprint = ledger.FingerprintOf(ends) })
 }
 
-// maxFingerprints is how many files are opened at once. In a store, each takes one or two round trips.
-const maxFingerprints = 128
-
-// findGone finds out which twins have vanished.
-func (n *newFiles) findGone(ctx context.Context) error {
-	twins, near := map[string][]*ledger.Twin{}, map[string]*listing.File{}
-	for i := range n.Files {
-		for _, e := range n.Files[i].Evidence {
-			for k, twin := range e.Twins {
-				twins[twin.Name], near[twin.Name] = append(twins[twin.Name], &e.Twins[k]), n.listed[i]
-			}
+// eachEnds reads some files concurrently. It passes over those whose task will fail too, or quarantine them.
+func (t *trackedFiles) eachEnds(ctx context.Context, files []int, use func(file int, ends ledger.Ends)) error {
+	_, err := listing.Each(files, maxOpenFiles, func(i int) (none struct{}, _ error) {
+		ends, err := t.listed[i].Ends(ctx)
+		if err == nil {
+			use(i, ends)
+		} else if fault.ClassOf(err) == fault.User || localfs.IsMissing(err) {
+			return none, nil
 		}
-	}
-	delete(twins, "")
-	names := slices.Sorted(maps.Keys(twins))
-	gone, err := listing.Each(names, maxFingerprints, func(name string) (bool, error) {
-		return isGoneFor(ctx, name, near[name])
+		return none, listing.UnlessPermanent(err)
 	})
-	for i := range gone {
-		for _, twin := range twins[names[i]] {
-			twin.Gone = gone[i]
-		}
-	}
 	return err
 }
 
-// isGoneFor reports whether a file that the job has consumed is out of its reach. It asks no store but that of a listed
-// file.
-func isGoneFor(ctx context.Context, name string, listed *listing.File) (bool, error) {
-	if strings.HasPrefix(name, "/") {
-		_, err := vfs.Lstat(name)
+// EachText implements ledger.Files.
+func (t *trackedFiles) EachText(ctx context.Context, files []int, use func(file int, text []byte)) error {
+	return t.eachEnds(ctx, files, func(i int, ends ledger.Ends) { use(i, ends.Text) })
+}
+
+// HasRecords implements ledger.Files. What fills the head counts as records.
+func (t *trackedFiles) HasRecords(ctx context.Context, file, length int, head string) (bool, error) {
+	f := t.listed[file]
+	key := fmt.Sprint(f.source.ID, " ", head)
+	if has, known := t.hasRecords[key]; known {
+		return has, nil
+	}
+	has := true
+	if length < ledger.TextBytes-1 && t.scope.HasRecords != nil && !t.Files[file].MayRepeat {
+		ends, err := f.Ends(ctx)
+		if err != nil {
+			return false, err
+		}
+		has = t.scope.HasRecords(ctx, f.source, f.Name, ends.Text[:min(length, len(ends.Text))])
+	}
+	if t.hasRecords == nil {
+		t.hasRecords = map[string]bool{}
+	}
+	t.hasRecords[key] = has
+	return has, nil
+}
+
+// IsGone implements ledger.Files.
+func (*trackedFiles) IsGone(was ledger.Input) (bool, error) {
+	info, err := vfs.Lstat(was.Name)
+	if err != nil {
 		if localfs.IsUnseen(err) {
 			return true, nil
 		}
 		return false, listing.ListError(err)
 	}
-	dir, base := path.Split(name)
-	if listing.BucketOf(name) != listing.BucketOf(listed.Name) {
-		return true, nil
-	}
-	text, err := publish.ReadIn(ctx, listed.Beside(dir), base, 0)
-	return text == nil, listing.UnlessPermanent(err)
+	return ledger.FileOnDisk(was.Name, info.Size(), info.ModTime()).Entry() != was.Entry(), nil
 }
 
-// trace finds the lineage of the files that are parts of Fletch's outputs.
-func (n *newFiles) trace(ctx context.Context) error {
-	traced := make([]bool, len(n.Files))
-	n.upstream = map[string]*ledger.Ledger{}
-	for level := 0; ; level++ {
-		byOutput := map[string][]int{}
-		for i, f := range n.Files {
-			if outputs := ledger.OutputsOf(f.Name); level < len(outputs) && !f.Deferred && !traced[i] {
-				byOutput[outputs[level]] = append(byOutput[outputs[level]], i)
-			}
-		}
-		if len(byOutput) == 0 {
-			return nil
-		}
-		open := func(dir string) (*ledger.Ledger, error) {
-			return upstreamLedger(ctx, dir, n.listed[byOutput[dir][0]].Beside(dir))
-		}
-		upstream, err := listing.Each(slices.Sorted(maps.Keys(byOutput)), listing.MaxListings, open)
-		if err != nil {
-			return err
-		}
-		for _, l := range upstream {
-			n.upstream[l.Name] = l
-			for _, i := range byOutput[l.Name] {
-				traced[i] = l.Manifest.Job != ""
-			}
-			if err := n.traceIn(ctx, l, byOutput[l.Name]); err != nil {
-				return err
-			}
+// findRepeated compares the new files with each other.
+func (t *trackedFiles) findRepeated(ctx context.Context) error {
+	inputs := t.inputs()
+	for i, f := range t.Files {
+		if f.MayRepeat || f.Evidence[0].Consumed || f.Evidence[0].Changed {
+			inputs[i].Fingerprint = ledger.Fingerprint{}
 		}
 	}
-}
-
-// upstreamLedger returns the ledger of an input directory, without its index. It may be empty. location is the directory
-// with the options of its store.
-func upstreamLedger(ctx context.Context, dir, location string) (*ledger.Ledger, error) {
-	text, err := publish.ReadIn(ctx, location, manifest.Name, manifest.MaxBytes) // publish.ManifestAt would list a plain directory
-	m := manifest.Parse(text)
-	if m.Parts = nil; listing.UnlessPermanent(err) != nil {
-		return nil, err
-	}
-	return ledger.Open(dir, consumed.Output{Manifest: m}, publish.LedgerStore(location))
-}
-
-func (n *newFiles) traceIn(ctx context.Context, upstream *ledger.Ledger, files []int) error {
-	for k, p := range n.positions {
-		parts := map[string]*ledger.Evidence{}
-		for _, i := range files {
-			parts[strings.TrimPrefix(n.Files[i].Name, upstream.Name)] = &n.Files[i].Evidence[k]
-		}
-		if err := p.Trace(ctx, upstream, parts); err != nil {
-			return err
+	originals, err := ledger.Repeated(ctx, inputs, t)
+	for i := 0; i < len(originals) && err == nil; i++ {
+		if originals[i] >= 0 {
+			t.Files[i].Repeats = t.Files[originals[i]].Name
 		}
 	}
-	return nil
+	return err
 }

@@ -11,55 +11,39 @@ import (
 	"fletch/internal/base/files/listing"
 	"fletch/internal/base/files/newfiles"
 	"fletch/internal/base/files/provider"
-	"fletch/internal/base/files/publish"
 	"fletch/internal/base/plan"
 )
 
-// Splits splits the files of the sources that stages read, and returns the splits by node. It records in the graph what
-// was found. Sources of new files leave out what the graph's outputs of files have consumed.
+// Splits splits all files of the sources that stages read, and returns the splits by node. It records in the graph what
+// was found.
 func Splits(ctx context.Context, g *plan.Graph, stages []plan.Stage) (map[int][]plan.Split, error) {
-	roots, err := listing.Roots(g)
+	l, err := List(ctx, g, stages, Scope{})
 	if err != nil {
 		return nil, err
 	}
-	scope := Scope{Request: newfiles.RequestOf(g), Roots: roots}
-	for _, n := range g.Sinks() {
-		if !g.OnlyNew() || !n.WritesFiles() || !n.Lasts() {
-			continue
-		}
-		l, err := publish.OpenLedger(ctx, *n.Sink)
-		if err != nil {
-			return nil, fmt.Errorf("%v: %w", n, err)
-		}
-		defer l.Close()
-		view, err := l.View(ctx, ledger.Run{Job: g.Job}, scope.Roots)
-		if err != nil {
-			return nil, err
-		}
-		scope.Add(l, newfiles.Output{View: view})
-	}
-	l, err := List(ctx, g, stages, scope)
-	if err != nil {
-		return nil, err
-	}
-	chosen, err := newfiles.Choose(l.New(), scope.Request)
-	if err != nil {
-		return nil, err
-	}
-	return l.Split(ctx, false, chosen, nil)
+	return l.Split(ctx, newfiles.Result{}, nil)
 }
 
-// Scope says what a listing compares files with.
+// Scope says what a listing compares files with. Without outputs, no source is tracked.
 type Scope struct {
 	newfiles.Request
-	Roots []plan.Root // see the function
+	Run   ledger.Run
+	Roots []plan.Root // see listing.Roots
 	// IsOriginal reports whether the run's first try has listed a file. It is nil in that try.
 	IsOriginal func(source *plan.Node, name string) bool
-	// Repairs lists consumed files too, and gathers no evidence until Narrow is called.
-	Repairs bool
+	// HasRecords reports whether a source would read a record from a file with a name and a text.
+	HasRecords func(ctx context.Context, source *plan.Node, name string, text []byte) bool
+	// Repair lists consumed files too, and gathers no evidence until Narrow is called.
+	Repair plan.Repair
 
 	ledgers []*ledger.Ledger
 	outputs []newfiles.Output
+}
+
+// tracks reports whether the run compares a source's files with its position.
+func (s *Scope) tracks(n *plan.Node) bool {
+	isLoaded := s.Loads && !n.Source.Rereads && !n.ReadsStdin()
+	return len(s.outputs) > 0 && (n.Source.OnlyNew || isLoaded)
 }
 
 // Add adds an output.
@@ -71,8 +55,8 @@ func (s *Scope) Add(l *ledger.Ledger, o newfiles.Output) {
 type Listing struct {
 	graph   *plan.Graph
 	tables  []*plan.Node
-	whole   []*listedSource // without a position
-	newOnes newFiles
+	whole   []*listedSource // that are not tracked
+	tracked trackedFiles
 }
 
 type listedSource struct {
@@ -82,7 +66,7 @@ type listedSource struct {
 
 // List lists the files of the sources that stages read, and gathers the evidence about those that may be new.
 func List(ctx context.Context, g *plan.Graph, stages []plan.Stage, scope Scope) (_ *Listing, err error) {
-	l := &Listing{graph: g, newOnes: newFiles{scope: scope, job: g.Job}}
+	l := &Listing{graph: g, tracked: trackedFiles{scope: scope, Run: scope.Run}}
 	var seen, whole []*plan.Node
 	for i := range stages {
 		n := &g.Nodes[stages[i].Root]
@@ -90,27 +74,33 @@ func List(ctx context.Context, g *plan.Graph, stages []plan.Stage, scope Scope) 
 		case n.Kind != plan.Source || len(n.Source.Patterns) == 0 || slices.Contains(seen, n):
 		case n.ReadsTable():
 			l.tables = append(l.tables, n)
-		case n.Source.OnlyNew:
-			l.newOnes.sources = append(l.newOnes.sources, &listedSource{node: n})
+		case scope.tracks(n):
+			l.tracked.sources = append(l.tracked.sources, &listedSource{node: n})
 		default:
 			whole = append(whole, n)
 		}
 		seen = append(seen, n)
 	}
 	l.whole, err = listing.Each(whole, listing.MaxListings, func(n *plan.Node) (*listedSource, error) {
-		s, err := listing.Select(ctx, n.Source, n.Op, nil)
+		s, err := selectAll(ctx, n)
 		return &listedSource{n, s}, ofSource(n, err)
 	})
-	switch {
-	case err != nil:
-	case scope.Repairs:
-		err = l.newOnes.listConsumed(ctx)
-	case len(l.newOnes.sources) > 0:
-		err = l.newOnes.list(ctx)
-	case len(scope.outputs) > 0 && !g.OnlyNew():
-		err = l.newOnes.compareLoad(ctx, l.whole)
+	if err != nil || len(l.tracked.sources) == 0 {
+		return l, err
 	}
-	return l, err
+	l.tracked.Lookups = map[string]bool{}
+	for _, in := range l.Loaded() {
+		l.tracked.Lookups[in.Name] = true
+	}
+	return l, l.tracked.list(ctx)
+}
+
+// selectAll lists all files of a source. A source of new files may have none.
+func selectAll(ctx context.Context, n *plan.Node) (listing.Selection, error) {
+	if n.Source.OnlyNew {
+		return listing.Select(ctx, n.Source, n.Op, listing.KeepAll())
+	}
+	return listing.Select(ctx, n.Source, n.Op, nil)
 }
 
 func ofSource(n *plan.Node, err error) error {
@@ -120,33 +110,58 @@ func ofSource(n *plan.Node, err error) error {
 	return fmt.Errorf("%v: %w", n, err)
 }
 
-// New returns the facts about the files that may be new. For a job without a position, these are all its files, if the
-// scope has outputs.
-func (l *Listing) New() newfiles.Facts { return l.newOnes.Facts }
+// Tracked returns the facts about the files of the tracked sources.
+func (l *Listing) Tracked() newfiles.Facts { return l.tracked.Facts }
 
-// Positions returns the job's position in each output of the scope, if it has sources of new files.
-func (l *Listing) Positions() []*ledger.Position { return l.newOnes.positions }
+// Positions returns the job's position in each output of the scope, if it has tracked files.
+func (l *Listing) Positions() []*ledger.Position { return l.tracked.positions }
 
 // isLate reports whether a file has appeared since the run's first try. A copy needs all present parts in any try.
 func (l *Listing) isLate(s *listedSource, f *listing.File) bool {
-	isOriginal := l.newOnes.scope.IsOriginal
+	isOriginal := l.tracked.scope.IsOriginal
 	return isOriginal != nil && l.graph.Copy() == nil && !isOriginal(s.node, f.Name)
 }
 
-// Loaded returns the files of the sources without a position, and apart from them those that have appeared since the
-// run's first try.
-func (l *Listing) Loaded() (original, late []ledger.Input) {
+// Loaded returns the files of the sources that are not tracked.
+func (l *Listing) Loaded() (inputs []ledger.Input) {
 	for _, s := range l.whole {
 		for i := range s.Files {
 			in := s.Files[i].Input()
-			if in.Use = ledger.Loaded; l.isLate(s, &s.Files[i]) {
-				late = append(late, in)
-			} else if provider.StdinOf(s.Files[i].Name) == nil {
-				original = append(original, in)
+			in.Use = ledger.Loaded
+			if provider.StdinOf(s.Files[i].Name) == nil {
+				inputs = append(inputs, in)
 			}
 		}
 	}
-	return original, late
+	return inputs
+}
+
+// CountLoaded returns at least the length of Loaded.
+func (l *Listing) CountLoaded() (n int) {
+	for _, s := range l.whole {
+		n += len(s.Files)
+	}
+	return n
+}
+
+// Late returns the names of the files that have appeared since the run's first try. Of an incremental run, it leaves out
+// the new files, which the next run reads.
+func (l *Listing) Late() (names []string) {
+	for _, s := range slices.Concat(l.whole, l.tracked.sources) {
+		for i := range s.Files {
+			if !s.node.Source.OnlyNew && l.isLate(s, &s.Files[i]) {
+				names = append(names, s.Files[i].Name)
+			}
+		}
+	}
+	return names
+}
+
+// OmitLate drops the late files of the sources that are not tracked.
+func (l *Listing) OmitLate() {
+	for _, s := range l.whole {
+		s.Files = slices.DeleteFunc(s.Files, func(f listing.File) bool { return l.isLate(s, &f) })
+	}
 }
 
 // SplitOriginals splits what is left of the files of the run's first try, and records them in the graph.
@@ -154,19 +169,15 @@ func (l *Listing) SplitOriginals(ctx context.Context) (map[int][]plan.Split, err
 	return l.split(ctx, l.isLate)
 }
 
-// Split splits the files that the job reads, and records in the graph what was found. pinned leaves out the files that
-// have appeared since the run's first try. tables has the files of tables by node; one without an entry gets no splits.
+// Split splits the files that the job reads, and records in the graph what was found. tables has the files of tables by
+// node; one without an entry gets no splits.
 func (l *Listing) Split(
-	ctx context.Context, pinned bool, chosen newfiles.Result, tables map[int][]plan.FileRange,
+	ctx context.Context, chosen newfiles.Result, tables map[int][]plan.FileRange,
 ) (map[int][]plan.Split, error) {
 	g := l.graph
-	l.newOnes.record(g, chosen)
+	l.tracked.record(g, chosen)
 	splits, err := l.split(ctx, func(s *listedSource, f *listing.File) bool {
-		if s.node.Source.OnlyNew {
-			in, recorded := l.newOnes.choice(f, chosen)
-			return !recorded || in.Use != ledger.Consumed
-		}
-		return pinned && l.isLate(s, f)
+		return l.tracked.scope.tracks(s.node) && !l.tracked.reads(f, chosen)
 	})
 	if err != nil {
 		return nil, err
@@ -185,7 +196,7 @@ func (l *Listing) Split(
 }
 
 func (l *Listing) split(ctx context.Context, omits func(*listedSource, *listing.File) bool) (map[int][]plan.Split, error) {
-	sources := slices.Concat(l.whole, l.newOnes.sources)
+	sources := slices.Concat(l.whole, l.tracked.sources)
 	cuts, err := listing.Each(sources, listing.MaxListings, func(s *listedSource) ([]plan.Split, error) {
 		read := s.Selection
 		if omitted := func(f listing.File) bool { return omits(s, &f) }; slices.ContainsFunc(read.Files, omitted) {

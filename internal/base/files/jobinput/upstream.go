@@ -6,42 +6,117 @@ import (
 	"slices"
 	"strings"
 
+	"fletch/internal/base/files/consumed"
 	"fletch/internal/base/files/ledger"
 	"fletch/internal/base/files/listing"
-	"fletch/internal/base/files/newfiles"
+	"fletch/internal/base/files/manifest"
+	"fletch/internal/base/files/publish"
 )
 
-// findStale looks for repairs of the outputs that the job reads. Half a commit is completed first.
-func (n *newFiles) findStale(ctx context.Context) error {
-	if slices.ContainsFunc(n.Outputs, func(o newfiles.Output) bool { return o.Done }) {
-		return nil
-	}
-	if err := n.openFollowed(ctx); err != nil {
-		return err
-	}
-	listed := make([]string, len(n.Files))
-	for i := range listed {
-		listed[i] = n.Files[i].Name
-	}
-	for _, dir := range slices.Sorted(maps.Keys(n.upstream)) {
-		for _, p := range n.positions {
-			stale, marks, err := p.FindStale(ctx, n.upstream[dir], listed)
-			if err != nil {
-				return err
+// findParts reads the ledgers of the outputs that the files are parts of. It returns the files by output.
+func (t *trackedFiles) findParts(ctx context.Context) (map[string][]int, error) {
+	parts, found := map[string][]int{}, make([]bool, len(t.Files))
+	t.upstream = map[string]*ledger.Ledger{}
+	for level := 0; ; level++ {
+		byOutput := map[string][]int{}
+		for i, f := range t.Files {
+			if outputs := ledger.OutputsOf(f.Name); level < len(outputs) && !f.Deferred && !found[i] {
+				byOutput[outputs[level]] = append(byOutput[outputs[level]], i)
 			}
-			n.Stale, n.Marks = append(n.Stale, stale...), append(n.Marks, marks...)
+		}
+		if len(byOutput) == 0 {
+			return parts, nil
+		}
+		open := func(dir string) (*ledger.Ledger, error) {
+			return upstreamLedger(ctx, dir, t.listed[byOutput[dir][0]].Beside(dir))
+		}
+		upstream, err := listing.Each(slices.Sorted(maps.Keys(byOutput)), listing.MaxListings, open)
+		if err != nil {
+			return nil, err
+		}
+		for _, l := range upstream {
+			if l.Manifest.Job == "" {
+				continue
+			}
+			t.upstream[l.Name] = l
+			parts[l.Name] = append(parts[l.Name], byOutput[l.Name]...)
+			for _, i := range byOutput[l.Name] {
+				found[i] = true
+			}
+		}
+	}
+}
+
+// upstreamLedger returns the ledger of an input directory, without its index. It may be empty. location is the directory
+// with the options of its store.
+func upstreamLedger(ctx context.Context, dir, location string) (*ledger.Ledger, error) {
+	// publish.ManifestAt would list a plain directory.
+	text, err := publish.ReadIn(ctx, location, manifest.Name, manifest.MaxBytes)
+	if listing.UnlessPermanent(err) != nil {
+		return nil, err
+	}
+	return ledger.Open(dir, consumed.Output{Manifest: manifest.Parse(text)}, publish.LedgerStore(location))
+}
+
+// trace adds what the ledgers upstream say about the parts to a position's evidence.
+func (t *trackedFiles) trace(ctx context.Context, p *ledger.Position, parts map[string][]int, all []ledger.Evidence) error {
+	for _, dir := range slices.Sorted(maps.Keys(parts)) {
+		var files []*ledger.Input
+		var evidence []*ledger.Evidence
+		for _, i := range parts[dir] {
+			files = append(files, &t.Files[i].Input)
+			evidence = append(evidence, &all[i])
+		}
+		if err := p.Trace(ctx, t.upstream[dir], files, evidence); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// openFollowed adds the ledgers of outputs without new parts, because a repair may only have removed some.
-func (n *newFiles) openFollowed(ctx context.Context) error {
-	for _, root := range n.Roots {
+// findStale looks for replaced parts in the outputs that the job reads. Half a commit is completed first.
+func (t *trackedFiles) findStale(ctx context.Context) error {
+	if t.scope.Partial {
+		return nil
+	}
+	if err := t.openFollowed(ctx); err != nil {
+		return err
+	}
+	listed := t.inputs()
+	for _, dir := range slices.Sorted(maps.Keys(t.upstream)) {
+		for _, p := range t.positions {
+			stale, err := p.FindStale(ctx, t.upstream[dir], listed)
+			if err != nil {
+				return err
+			}
+			t.Stale = append(t.Stale, stale...)
+		}
+	}
+	return t.markUpstreams(ctx, true)
+}
+
+// markUpstreams prepares the marks for the outputs that the job reads. seen says that no rows are stale afterwards.
+func (t *trackedFiles) markUpstreams(ctx context.Context, seen bool) error {
+	for _, dir := range slices.Sorted(maps.Keys(t.upstream)) {
+		t.Seen = append(t.Seen, ledger.FollowsMark(dir))
+		for i := 0; seen && i < len(t.positions); i++ {
+			marks, err := t.positions[i].SeenMarks(ctx, t.upstream[dir])
+			if err != nil {
+				return err
+			}
+			t.Seen = append(t.Seen, marks...)
+		}
+	}
+	return nil
+}
+
+// openFollowed adds the ledgers of outputs without new parts, because a commit may only have removed some.
+func (t *trackedFiles) openFollowed(ctx context.Context) error {
+	for _, root := range t.Roots {
 		for _, dir := range ledger.OutputsOf(root + "part-") {
-			follows, err := n.positions[0].Follows(dir)
-			if location, ok := locate(dir, n.sources); err == nil && follows && ok && n.upstream[dir] == nil {
-				n.upstream[dir], err = upstreamLedger(ctx, dir, location)
+			follows, err := t.positions[0].Follows(dir)
+			if location, ok := locate(dir, t.sources); err == nil && follows && ok && t.upstream[dir] == nil {
+				t.upstream[dir], err = upstreamLedger(ctx, dir, location)
 			}
 			if err != nil {
 				return err

@@ -14,13 +14,22 @@ import (
 // Proposal is an entry before its commit, without its number, inputs and files.
 type Proposal struct {
 	Entry
-	// Seen is the number of the latest entry when the try decided what to do.
+	// Seen is the number of the latest entry when the try decided what to do, or Unseen.
 	Seen int64 `json:"seen"`
 	// Retry says that the run's first try was before that.
 	Retry bool `json:"retry,omitempty"`
+	// Upserts says that its rows overwrite those with the same keys.
+	Upserts bool `json:"upserts,omitempty"`
+	// ErasesOthers is that of plan.Removal.
+	ErasesOthers bool `json:"erases_others,omitempty"`
 	// Apart names the jobs that make other rows from the same files.
 	Apart []string `json:"apart,omitempty"`
+	// Accepts has the salts of the arguments that select the same rows as the run's.
+	Accepts []consumed.Salt `json:"accepts,omitempty"`
 }
+
+// Unseen is Proposal.Seen of a job that has not looked at the ledger, because it commits whatever that says.
+const Unseen = -1
 
 // Encode returns the value of plan.Update.Entry.
 func (p Proposal) Encode() string {
@@ -54,6 +63,9 @@ func (l *Ledger) Begin(ctx context.Context, loc plan.Location, original Store) (
 	if c.proposal, err = proposalIn(loc); err != nil {
 		return nil, err
 	}
+	if err := l.recallNames(ctx, &c.Manifest.State); err != nil {
+		return nil, err
+	}
 	switch {
 	case c.isCopy:
 		c.ledger, err = Open(loc.CopyOf, consumed.Output{Manifest: c.Manifest}, original)
@@ -64,7 +76,10 @@ func (l *Ledger) Begin(ctx context.Context, loc plan.Location, original Store) (
 	if err := l.admit(ctx, c.proposal, loc.Mode == plan.Append); err != nil {
 		return nil, err
 	}
-	c.Run = plan.RunCommit{Job: c.proposal.Job, Run: c.proposal.ID()}
+	c.Run = plan.RunCommit{Job: c.proposal.Job}
+	if c.proposal.Name != "" || c.proposal.Kind == Incremental {
+		c.Run.Run = c.proposal.ID()
+	}
 	redone, err := c.admitRepair(ctx)
 	if err != nil {
 		return nil, err
@@ -75,7 +90,7 @@ func (l *Ledger) Begin(ctx context.Context, loc plan.Location, original Store) (
 	if slices.ContainsFunc(loc.Update.Roots, isOfFiles) {
 		l.addReader(c.proposal)
 	}
-	c.indexContents()
+	c.noteIndex()
 	return c, nil
 }
 
@@ -92,21 +107,24 @@ func proposalIn(loc plan.Location) (p *Proposal, err error) {
 	}
 	p.Replaces, p.Supersedes, p.Advances = loc.Update.Replaces, loc.Update.Supersedes, loc.Update.Positions
 	p.Unlisted = loc.Inputs == ""
+	if p.IsUntracked() { // another output of the run may be tracked
+		p.Inputs = slices.DeleteFunc(p.Inputs, func(in Input) bool { return in.Use != Consumed && in.Use != Loaded })
+		for i := range p.Inputs {
+			p.Inputs[i].Use = Loaded
+		}
+	}
 	return p, nil
 }
 
 // admit returns an error if the ledger has gained an entry that would have changed the try's decision.
 func (l *Ledger) admit(ctx context.Context, p *Proposal, keepsPositions bool) error {
+	if p.Seen == Unseen {
+		return nil
+	}
 	var rival *Entry
 	err := l.each(ctx, p.Seen, func(e *Entry) bool {
-		repeats := p.Kind == Full && p.isNamesake(e.Label()) && p.Repeats(e.Run)
-		overtakes := p.Replaces && e.Replaces && e.Submitted > p.Submitted
-		mayOverlap := e.Kind != p.Kind && e.Kind != Copy
 		erases := p.Replaces && keepsPositions && e.Kind == Incremental && e.Rows > 0
-		doubles := p.Kind == Incremental && e.Kind == Full && e.overwrites() && p.consumesInputOf(e)
-		repairs := e.Repair != "" || p.Repair != ""
-		outdatesRepair := p.Repair != "" && (p.Replaces || e.overwrites())
-		if erases || doubles || outdatesRepair || e.Job == p.Job && (repeats || overtakes || mayOverlap || repairs) {
+		if erases || p.conflictsWith(e) {
 			rival = e
 		}
 		return rival == nil
@@ -118,6 +136,19 @@ func (l *Ledger) admit(ctx context.Context, p *Proposal, keepsPositions bool) er
 	return err
 }
 
+func (p *Proposal) conflictsWith(e *Entry) bool {
+	missesLoad := p.Tracked && e.IsUntracked() && (e.Overwrites() || e.Job == p.Job || p.consumesInputOf(e))
+	outdatesRepair := p.Repair != "" && (p.Replaces || e.Overwrites())
+	if missesLoad || outdatesRepair || e.Job != p.Job {
+		return missesLoad || outdatesRepair
+	}
+	repeats := p.Kind == Full && p.sharesName(e.Run) && p.Repeats(e.Run)
+	overwritesLater := (p.Replaces && e.Replaces || p.Upserts) && e.Submitted > p.Submitted
+	mayOverlap := e.Kind != p.Kind && e.Kind != Copy
+	repairs := e.Repair != "" || p.Repair != ""
+	return repeats || overwritesLater || mayOverlap || repairs
+}
+
 func (p *Proposal) consumesInputOf(load *Entry) bool {
 	loaded := map[string]bool{}
 	for _, in := range load.Inputs {
@@ -127,28 +158,23 @@ func (p *Proposal) consumesInputOf(load *Entry) bool {
 		slices.ContainsFunc(p.Advances, func(a plan.Advance) bool { return a.From != a.To && loaded[a.Source] })
 }
 
-// indexContents lets later runs find out from the index whether the content of a file was ever consumed.
-func (c *Commit) indexContents() {
+// noteIndex records who has written the index, and whether the old one was lost.
+func (c *Commit) noteIndex() {
 	if c.Index == nil {
 		return
 	}
 	h := &c.ledger.head
-	if !c.Index.Extends && c.ledger.Manifest.Consumed != nil {
+	h.Index, h.Unanchored = c.proposal.Commit, h.Unanchored && c.Index.Extends
+	isGivenUp := !c.Index.Extends && c.ledger.Manifest.Consumed != nil
+	if isGivenUp && c.proposal.Repair != plan.Rebuild {
 		h.Lost = h.Number + 1
-	}
-	h.Index, h.Opaque = c.proposal.Commit, h.Opaque || c.proposal.Unlisted
-	for _, in := range c.proposal.Inputs {
-		if in.Head != "" {
-			c.Index.Entries = append(c.Index.Entries, contentMark(in))
-		}
-		h.Opaque = h.Opaque || in.Use == Adopted && in.Head == ""
 	}
 }
 
 // Overtaken returns the partitions that later runs of the job have replaced.
 func (c *Commit) Overtaken(ctx context.Context) (map[string]bool, error) {
 	p := c.proposal
-	if p == nil || c.ledger.head.Jobs[p.Job].Submitted <= p.Submitted {
+	if p == nil || p.Seen == Unseen || c.ledger.head.Jobs[p.Job].Submitted <= p.Submitted {
 		return nil, nil
 	}
 	partitions, after := map[string]bool{}, p.Seen
@@ -177,7 +203,7 @@ func (c *Commit) Finish(ctx context.Context, files []plan.Written, rows int64) (
 	if c.proposal != nil {
 		e := c.proposal.Entry
 		e.Files, e.Rows = files, rows
-		c.ledger.add(e)
+		c.ledger.add(e, c.proposal.Accepts)
 		c.countIndex()
 		if pages, err = c.ledger.flush(ctx); err != nil {
 			return nil, err
@@ -211,8 +237,6 @@ func (c *Commit) countIndex() {
 	}
 	if c.proposal.Unlisted {
 		h.Unnamed += index.Rows - h.IndexRows
-	} else if c.proposal.Repair == plan.Rebuild {
-		h.Unnamed = 0
 	}
 	h.IndexRows = index.Rows
 }
@@ -236,33 +260,32 @@ func (c *Commit) FinishParts(ctx context.Context, added manifest.Manifest) ([]Pa
 // replacedPages is how many pages of replaced rows a table keeps, in case it is restored.
 const replacedPages = 8
 
-func (l *Ledger) add(e Entry) {
+func (l *Ledger) add(e Entry, accepts []consumed.Salt) {
 	h := &l.head
 	h.Number++
-	e.Number, h.Entries = h.Number, slices.Clip(h.Entries)
+	e.Number = h.Number
 	j := h.Jobs[e.Job]
-	if e.Repair != plan.Redo { // a redo does not look at what has happened to other runs
+	if e.Agreed {
 		j.Restored = 0
 	}
-	switch {
-	case e.Kind == Full:
+	j.Equivalent = withClass(j.Equivalent, accepts)
+	j.closeSkips(&e)
+	h.Jobs[e.Job] = j
+	if e.Kind == Full {
 		h.Loaded = e.Number
-	case e.Kind == Incremental && e.Repair != plan.Redo:
-		j.Advanced, j.Began, j.Args = e.Number, e.Submitted, e.Args
-	}
-	if e.Repair != "" {
-		h.Repaired = e.Commit
 	}
 	if e.Replaces {
-		h.Rows = 0
+		h.Unrecorded = false
 	}
 	if e.Replaces && len(l.Manifest.Roots) == 0 {
 		h.pages = h.pages[max(len(h.pages)-replacedPages, 0):]
 	}
-	h.Jobs[e.Job], h.Entries = j, append(h.Entries, e)
+	h.Entries = append(slices.Clip(h.Entries), e)
 	h.summarize(&e)
-	h.noteSkips(&e)
 }
+
+// MaxPlainInputs is how many inputs the entry of a run with neither a name nor a position has at most.
+const MaxPlainInputs = 1000
 
 // HeadItems is how many entries, inputs and files the head holds. Only tests change it.
 var HeadItems = 64
@@ -273,7 +296,9 @@ func (l *Ledger) flush(ctx context.Context) ([]Page, error) {
 	for i := range h.Entries {
 		items += 1 + len(h.Entries[i].Inputs) + len(h.Entries[i].Files)
 	}
-	if items <= HeadItems {
+	// The result of a plain job has no file besides its parts and its manifest.
+	isPlain := len(h.pages) == 0 && len(h.Entries) == 1 && h.Entries[0].Name == "" && h.Entries[0].Kind == Full
+	if items <= HeadItems || isPlain {
 		return nil, nil
 	}
 	content, err := pack(h.Entries)

@@ -17,6 +17,10 @@ type Entry struct {
 	Commit string `json:"commit"` // the ID under which it was staged
 	Run
 	Kind Kind `json:"kind"`
+	// Tracked says that the run has compared its input with the job's position, and added it there.
+	Tracked bool `json:"tracked,omitempty"`
+	// Agreed says that the run has found all its outputs to have the same earlier runs.
+	Agreed bool `json:"agreed,omitempty"`
 	// Replaces says that it has removed all earlier rows.
 	Replaces bool `json:"replaces,omitempty"`
 	// Rewrites says that the run has read the table whose rows it replaces, so these may still be there.
@@ -38,11 +42,7 @@ type Entry struct {
 	Ranges []plan.Advance `json:"ranges,omitempty"`
 	// Revisions has exec.TableListing.Applied of a redo.
 	Revisions []string `json:"revisions,omitempty"`
-	// Origins is a sample of what its inputs were computed from, if they are parts of other outputs.
-	Origins []string `json:"origins,omitempty"`
-	// Skips is what the output lacks after an incremental commit, although the job's position has passed it.
-	Skips Skips `json:"skips,omitempty"`
-	// Unlisted says that the inputs are missing, because a cluster had no room for them.
+	// Unlisted says that the inputs are missing, because there were too many.
 	Unlisted bool `json:"unlisted,omitempty"`
 
 	Files      []plan.Written   `json:"files,omitempty"`
@@ -50,16 +50,11 @@ type Entry struct {
 	Quarantine plan.Quarantined `json:"quarantine,omitzero"`
 }
 
-// Skips has the abandoned runs whose input a position has passed: by ID, when each was abandoned.
-type Skips map[string]int64
+// Overwrites reports whether it has removed the earlier rows of the output, or of some partitions.
+func (e *Entry) Overwrites() bool { return e.Replaces || e.ReplacesPartitions() }
 
-// Has reports whether the run with an ID is among them.
-func (s Skips) Has(id string) bool {
-	_, has := s[id]
-	return has
-}
-
-func (e *Entry) overwrites() bool { return e.Replaces || e.ReplacesPartitions() }
+// IsUntracked reports whether it is a load whose inputs no position has.
+func (e *Entry) IsUntracked() bool { return e.Kind == Full && !e.Tracked }
 
 // ReplacesPartitions reports whether it has removed the earlier rows of some partitions.
 func (e *Entry) ReplacesPartitions() bool {
@@ -90,10 +85,11 @@ const (
 
 // Run identifies a run, and says what its command was.
 type Run struct {
-	Job       string `json:"job"`
-	Name      string `json:"run,omitempty"`
-	Args      string `json:"args,omitempty"`      // as in plan.Graph
-	Submitted int64  `json:"submitted,omitempty"` // likewise, of the first try
+	Job       string     `json:"job"`
+	Name      string     `json:"run,omitempty"`
+	Args      string     `json:"args,omitempty"`      // as in plan.Graph
+	Flags     plan.Flags `json:"flags,omitzero"`      // likewise
+	Submitted int64      `json:"submitted,omitempty"` // likewise, of the first try
 	// Sources is a hash of the names of its sources. Outputs has one for each output.
 	Sources string   `json:"sources,omitempty"`
 	Outputs []string `json:"outputs,omitempty"`
@@ -125,11 +121,9 @@ func (r Run) Label() string {
 // OwnsLabel reports whether a label is that of a run of the same job.
 func (r Run) OwnsLabel(label string) bool { return strings.HasPrefix(label, url.PathEscape(r.Job)+"/") }
 
-// isNamesake reports whether a label has the run's job and name, but other arguments.
-func (r Run) isNamesake(label string) bool {
-	own := r.Label()
-	name := len(own) - argsDigits
-	return own != "" && label != own && len(label) == len(own) && label[:name] == own[:name]
+// sharesName reports whether another run has the job and the name of this one, but other arguments.
+func (r Run) sharesName(other Run) bool {
+	return r.Name != "" && r.Name == other.Name && r.Job == other.Job && r.Label() != other.Label()
 }
 
 // Repeats reports whether a run is an earlier one of its name again, although its arguments differ. Names are scoped by

@@ -3,111 +3,118 @@ package ledger
 import (
 	"cmp"
 	"context"
-	"slices"
 
 	"fletch/internal/base/files/consumed"
 )
 
 // Evidence is what a ledger says about a listed file.
 type Evidence struct {
-	// Known says that the position has its name, and Same that it has this version.
-	Known, Same bool
-	// Reader is the run that has read it under this name or that of its first twin. FindReaders sets it, if it is known.
-	Reader *Run
-	// Twins are consumed files that may have had its rows, the most similar first.
-	Twins []Twin
-	// Load is the full load that has read it, or nil.
+	// Consumed says that the output has its rows. Was is the name that it had then, if that is another one.
+	Consumed bool
+	Was      string
+	// Same says that the position has it under this name and version.
+	Same bool
+	// Other is not nil if it was consumed under arguments that are not the run's.
+	Other *Arguments
+	// Changed says that the position has its name with another version. Reader has read that, if it is known.
+	Changed bool
+	Reader  *Run
+	// Repeats is a consumed file that it begins with, if any.
+	Repeats string
+	// Mixed says that it may be a compaction of both consumed and other parts.
+	Mixed bool
+	// Load is the untracked load that has read it, or nil.
 	Load *Entry
 	// Rival is another job that has consumed it, unless that is known to make other rows.
 	Rival string
-	// Changed says that the load or the rival has read another version of it.
-	Changed bool
-	// Lineage is nil unless it is a part of an output whose ledger knows it.
-	Lineage *Lineage
-	// Marks are added to the index if the job records the file, and ReadMarks if it also reads it.
-	Marks, ReadMarks []consumed.Entry
+
+	followed bool // it is a part of an output that the job has read before, so its content says nothing
 }
 
 // IsEmpty reports whether nothing suggests that the output has the file's rows.
-func (e *Evidence) IsEmpty() bool {
-	traced := e.Lineage != nil && (e.Lineage.Consumed || e.Lineage.Rebuilt || e.Lineage.Unknown)
-	return !e.Known && len(e.Twins) == 0 && e.Load == nil && e.Rival == "" && !traced
-}
+func (e Evidence) IsEmpty() bool { return e == Evidence{followed: e.followed} }
 
-// Examine returns the evidence about some files, without their lineage. roots are the directories that the job reads.
-func (p *Position) Examine(ctx context.Context, files []Input, v *View, roots []string) ([]Evidence, error) {
-	p.roots, p.formerRoots = roots, v.FileRoots(p.job)
-	p.loaded, p.hasAllLoads = byLoadKey(v.Loads), false
-	evidence, err := p.examineNames(ctx, files)
+// Examine returns what the names and versions of some files show. Trace and Compare add to that, in this order.
+func (p *Position) Examine(ctx context.Context, files []Input, v *View) ([]Evidence, error) {
+	p.loads = v.Loads
+	evidence := make([]Evidence, len(files))
+	answers, err := find(p.Index, files, Input.Entry)
 	if err != nil {
 		return nil, err
 	}
-	return evidence, p.findTwins(ctx, files, evidence)
+	for i, a := range answers {
+		switch {
+		case a.Same:
+			evidence[i] = Evidence{Consumed: true, Same: true}
+		case a.Found():
+			if err := p.readHistory(ctx); err != nil {
+				return nil, err
+			}
+			evidence[i] = p.explain(a, p.readings.ByName[files[i].Name])
+		}
+	}
+	return evidence, cmp.Or(p.matchLoads(ctx, files, evidence), p.matchRivals(files, evidence))
 }
 
-// FindReaders completes the evidence about some files. It reads all pages.
-func (p *Position) FindReaders(ctx context.Context, files []Input, evidence []Evidence) error {
+// readHistory reads all pages once, for the position's readings and the arguments behind its salts.
+func (p *Position) readHistory(ctx context.Context) error {
+	if p.readings != nil {
+		return nil
+	}
 	h, err := p.ledger.History(ctx)
 	if err != nil {
 		return err
 	}
-	readings := h.Readings(p.job)
-	for i := range evidence {
-		e, name := &evidence[i], files[i].Name
-		if !e.Known && len(e.Twins) > 0 {
-			name = e.Twins[0].Name
-		}
-		for _, r := range readings.ByName[name] {
-			if r.IsRead() && r.Entry.Job == p.job {
-				e.Reader = &r.Entry.Run
-			}
+	p.readings, p.arguments = h.Readings(p.job), map[consumed.Salt]Arguments{0: {}}
+	for _, e := range h.Entries {
+		if e.Tracked && h.SharesPosition(e, p.job) {
+			p.arguments[e.Salt()] = e.Arguments()
 		}
 	}
 	return nil
 }
 
-// Has reports for each of some files whether the position has its name.
-func (p *Position) Has(files []Input) ([]bool, error) {
-	has := make([]bool, len(files))
-	answers, err := find(p.Index, files, Input.Entry)
-	for i, a := range answers {
-		has[i] = a.Position >= 0
+// explain returns the evidence about a file whose name the index has with another version or salt.
+func (p *Position) explain(a consumed.Query, readings []*Reading) Evidence {
+	if arguments, known := p.arguments[a.Salt()]; known {
+		e := p.consumedUnder(arguments)
+		e.Same = true
+		return e
 	}
-	return has, err
+	e := Evidence{Changed: true}
+	for _, r := range readings {
+		if r.IsRead() && r.Entry.Job == p.job {
+			e.Changed, e.Reader = r.Size > 0, &r.Entry.Run
+		}
+	}
+	if !e.Changed { // it was empty
+		return Evidence{}
+	}
+	return e
 }
 
-// examineNames is Examine without the twins.
-func (p *Position) examineNames(ctx context.Context, files []Input) ([]Evidence, error) {
-	evidence := make([]Evidence, len(files))
-	answers, err := find(p.Index, files, Input.Entry)
-	for i, a := range answers {
-		evidence[i].Known, evidence[i].Same = a.Position >= 0, a.Same
+func (p *Position) consumedUnder(a Arguments) Evidence {
+	if p.equivalence.Includes(a) {
+		return Evidence{Consumed: true}
 	}
-	return evidence, cmp.Or(err, p.matchLoads(ctx, files, evidence), p.matchRivals(files, evidence))
+	return Evidence{Consumed: true, Other: &a}
 }
 
 func (p *Position) matchRivals(files []Input, evidence []Evidence) error {
 	entries := []func(Input) consumed.Entry{Input.Entry}
-	if p.IsNew { // a renamed job has no twins yet by which to recognise moved files
-		entries = append(entries, distinctiveMark)
+	if p.IsNew { // the files of a renamed job may have moved too
+		entries = append(entries, func(in Input) consumed.Entry { return contentMark(in.Head) })
 	}
 	for _, r := range p.rivals {
+		index := p.Index.In(consumed.SpaceOf(r.position), nil)
 		for _, entry := range entries {
-			index := p.Index.In(consumed.SpaceOf(r.position))
 			answers, err := find(index, files, entry)
 			if err != nil {
 				return err
 			}
-			isLoaded := func(a consumed.Query) bool {
-				load := evidence[a.Index].Load
-				return a.Position >= 0 && load != nil && load.Job == p.job
-			}
-			if slices.ContainsFunc(answers, isLoaded) { // both jobs have read one file, so they are not the same
-				break
-			}
 			for i, a := range answers {
-				if a.Position >= 0 && evidence[i].Rival == "" {
-					evidence[i].Rival, evidence[i].Changed = r.job, evidence[i].Changed || !a.Same
+				if a.Found() && files[i].Size > 0 {
+					evidence[i].Rival = cmp.Or(evidence[i].Rival, r.job)
 				}
 			}
 		}

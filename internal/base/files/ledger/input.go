@@ -4,11 +4,9 @@ import (
 	"bytes"
 	"encoding/binary"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	"fletch/internal/base/files/consumed"
 	"fletch/internal/base/plan"
@@ -25,6 +23,8 @@ type Input struct {
 	Use Use `json:"use,omitempty"`
 	// Was names the input that had the same rows, if any.
 	Was string `json:"was,omitempty"`
+	// Part identifies it by the entry that has written it, if it is a part of an output.
+	Part string `json:"part,omitempty"`
 	// Hashed is its entry in the index, if that does not follow from the other fields.
 	Hashed []byte `json:"hashed,omitempty"`
 }
@@ -35,10 +35,10 @@ type Use string
 // The uses. All but Loaded add the input to the run's position.
 const (
 	Consumed Use = ""
-	Loaded   Use = "loaded" // it was read by a source without a position
+	Loaded   Use = "loaded" // it was read by a source that is not tracked
 	Moved    Use = "moved"  // it was not read, because the output has its rows
 	Adopted  Use = "adopted"
-	Skipped  Use = "skipped" // it was not read, and a redo can add its rows to the outputs that lack them
+	Skipped  Use = "skipped" // it was not read, and a redo can still add its rows
 )
 
 // FileOnDisk returns the input for a file with an absolute path.
@@ -86,9 +86,6 @@ func (in Input) Entry() consumed.Entry {
 // OnDisk reports whether the input is in a file system.
 func (in Input) OnDisk() bool { return strings.HasPrefix(in.Name, "/") }
 
-// Stem returns the file's base name without the suffix of a compression.
-func (in Input) Stem() string { return path.Base(uncompressed(in.Name)) }
-
 var compressions = []string{".gz", ".zst", ".bz2", ".xz", ".deflate"}
 
 func uncompressed(name string) string {
@@ -98,34 +95,26 @@ func uncompressed(name string) string {
 	return name
 }
 
-// hasTimeOf reports whether a file's time suggests that it is an earlier one. Some suppliers give all their files one
-// fixed time, so whole seconds prove nothing about the next file of a series.
-func (in Input) hasTimeOf(was Input) bool {
-	if !in.OnDisk() || in.Version != was.Version {
-		return false
+// IsMoveOf reports whether a file on a disk has the size, the time and the fingerprint of an earlier one.
+func (in Input) IsMoveOf(was Input) bool {
+	sameStamp := in.OnDisk() && in.Size == was.Size && in.Version == was.Version
+	sameHead := was.Head != "" && (was.Head == in.Head || was.Head == in.storedHead)
+	sameTail := in.Tail == was.Tail || was.Head == in.storedHead
+	return sameStamp && sameHead && sameTail
+}
+
+// indexEntries returns what makes an input count as consumed in a position.
+func (in Input) indexEntries(s consumed.Salt) []consumed.Entry {
+	entries := []consumed.Entry{in.Entry().Salted(s)}
+	if in.Part != "" {
+		entries = append(entries, partMark(in.Part).Salted(s))
 	}
-	numbered := in.Stem() != was.Stem() && InSeries(in.Stem(), was.Stem()) && path.Ext(in.Stem()) == path.Ext(was.Stem())
-	return strings.Contains(in.Version, ".") || !numbered && !OfOtherDates(in.Name, was.Name)
-}
-
-// InSeries reports whether two names differ only in their numbers, as those of two batches do.
-func InSeries(a, b string) bool {
-	return slices.Equal(strings.FieldsFunc(a, unicode.IsDigit), strings.FieldsFunc(b, unicode.IsDigit))
-}
-
-// dated matches the name of a directory that has a year, or is a month, a day or an hour.
-var dated = regexp.MustCompile(`(19|20)\d\d|(^|=|\bd|day|night|week|hour)[-_]?\d\d?$`)
-
-// OfOtherDates reports whether two names differ only in numbers that look like dates.
-func OfOtherDates(a, b string) bool {
-	theirs := strings.Split(b, "/")
-	isOtherPlace := func(dir string) bool { return !slices.Contains(theirs, dir) && !dated.MatchString(dir) }
-	return InSeries(a, b) && !slices.ContainsFunc(strings.Split(a, "/"), isOtherPlace)
+	return entries
 }
 
 // mark returns an entry of the index that stands for something other than a file. No name has a zero byte.
-func mark(value string, key ...string) consumed.Entry {
-	return consumed.EntryOf("\x00"+strings.Join(key, "\x00"), 0, []byte(value))
+func mark(key ...string) consumed.Entry {
+	return consumed.EntryOf("\x00"+strings.Join(key, "\x00"), 0, nil)
 }
 
 // EncodeInputs returns the value of plan.Location.Inputs.

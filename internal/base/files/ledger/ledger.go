@@ -28,9 +28,12 @@ type Ledger struct {
 	store    Store
 	contents plan.Contents
 	lostPage string // the latest that has turned out to be lost, if any
+	// forgetsNames says that only the entries may have the names of old runs: see recallNames.
+	forgetsNames bool
+	index        *consumed.List // see openIndex
 }
 
-const format = 1
+const format = 2
 
 type head struct {
 	Format int   `json:"format"`
@@ -41,14 +44,14 @@ type head struct {
 	// Lost is the first number after the index was lost, and Ahead the first after a restore that it does not reflect.
 	Lost  int64 `json:"lost,omitempty"`
 	Ahead int64 `json:"ahead,omitempty"`
-	// Index is the commit that has written the index. Opaque says that this has files without a fingerprint.
-	Index  string `json:"index,omitempty"`
-	Opaque bool   `json:"opaque,omitempty"`
+	// Index is the commit that has written the index. Unanchored says that this has contents without an anchor.
+	Index      string `json:"index,omitempty"`
+	Unanchored bool   `json:"unanchored,omitempty"`
+	// Unrecorded says that a directory has rows of jobs, whose inputs neither the index nor an entry has.
+	Unrecorded bool `json:"unrecorded,omitempty"`
 	// IndexRows is the length of that index. Unnamed counts its files that no entry names.
 	IndexRows int64 `json:"index_rows,omitempty"`
 	Unnamed   int64 `json:"unnamed,omitempty"`
-	// Repaired is the commit of the latest repair.
-	Repaired string `json:"repaired,omitempty"`
 	// Replacer is the label of the named run that has last replaced the output, and ReplacerSubmitted is its time.
 	Replacer          string `json:"replacer,omitempty"`
 	ReplacerSubmitted int64  `json:"replacer_submitted,omitempty"`
@@ -63,12 +66,17 @@ type head struct {
 	pages    []string
 }
 
-// job is the summary of a job's entries.
+// job is the summary of a job's entries. Redos change none of its numbers, because they don't look at other runs.
 type job struct {
-	// Advanced is the number of its latest incremental entry, whose run has the time Began and the arguments Args.
-	Advanced int64  `json:"advanced,omitempty"`
-	Began    int64  `json:"began,omitempty"`
-	Args     string `json:"args,omitempty"`
+	// Advanced is the number of its latest incremental entry, and Checked that of its latest tracked one.
+	Advanced int64 `json:"advanced,omitempty"`
+	Checked  int64 `json:"checked,omitempty"`
+	// Arguments are those of the later of these two entries.
+	Arguments
+	// Equivalent has disjoint sets of salts whose arguments select the same rows. None is empty.
+	Equivalent [][]consumed.Salt `json:"equivalent,omitempty"`
+	// Agreed is the time of its latest run if that has Entry.Agreed, and otherwise zero.
+	Agreed int64 `json:"agreed,omitempty"`
 	// ReadsFiles says that it has a position in files, with the name Position.
 	ReadsFiles bool   `json:"reads_files,omitempty"`
 	Position   string `json:"position,omitempty"`
@@ -77,11 +85,12 @@ type job struct {
 	Submitted int64  `json:"submitted,omitempty"`
 	// Restored is the lowest number that a restore has undone since its latest commit.
 	Restored int64 `json:"restored,omitempty"`
-	// Repairs is the XOR of the times of its repairs whose rows are present. Outputs that agree in it have the same ones.
-	Repairs int64 `json:"repairs,omitempty"`
-	// Skips is that of its latest entry: see noteSkips.
-	Skips Skips `json:"skips,omitempty"`
+	// Skips has the IDs of abandoned runs whose input its position has passed: see old_forms.go.
+	Skips map[string]int64 `json:"skips,omitempty"`
 }
+
+// since returns the number up to which the job has seen what others have done to the output.
+func (j job) since() int64 { return max(j.Advanced, j.Checked) }
 
 // Open returns the ledger of an output, and takes over its open index.
 func Open(name string, output consumed.Output, store Store) (*Ledger, error) {
@@ -89,10 +98,7 @@ func Open(name string, output consumed.Output, store Store) (*Ledger, error) {
 	if err := l.head.decode(output.Manifest.State); err != nil {
 		return nil, errors.Join(fault.Permanentf("the ledger of %s %w", name, err), l.Close())
 	}
-	if index := output.Manifest.Consumed; index != nil && index.Job != l.head.Index {
-		l.head.Opaque = true
-		l.head.Unnamed, l.head.IndexRows = l.head.Unnamed+max(index.Rows-l.head.IndexRows, 0), index.Rows
-	}
+	l.upgrade()
 	return l, nil
 }
 
@@ -103,7 +109,12 @@ func (h *head) decode(s manifest.State) (err error) {
 	if h.Format > format {
 		return fmt.Errorf("has format %d: build the job with a later release of Fletch", h.Format)
 	}
-	h.Format, h.pages = format, s.PageIDs()
+	h.pages = s.PageIDs()
+	for _, j := range h.Jobs {
+		if slices.ContainsFunc(j.Equivalent, func(class []consumed.Salt) bool { return len(class) == 0 }) {
+			err = errors.New("empty class")
+		}
+	}
 	if err != nil || slices.ContainsFunc(h.pages, func(id string) bool { return !pageForm.MatchString(id) }) {
 		return errors.New("is damaged: restore the output from a backup, or choose another output")
 	}
@@ -123,25 +134,39 @@ func (h *head) encode(s *manifest.State) error {
 
 // summarize adds an entry to the parts of the summary that a restore undoes.
 func (h *head) summarize(e *Entry) {
-	if j := h.Jobs[e.Job]; e.Name != "" && e.Submitted >= j.Submitted {
+	j := h.Jobs[e.Job]
+	if e.Name != "" && e.Submitted >= j.Submitted {
 		j.Latest, j.Submitted = e.Label(), e.Submitted
-		h.Jobs[e.Job] = j
 	}
+	if e.Repair != plan.Redo && e.Kind == Incremental {
+		j.Advanced, j.Arguments = e.Number, e.Arguments()
+	}
+	if e.Repair != plan.Redo && e.Tracked {
+		j.Checked, j.Arguments = e.Number, e.Arguments()
+	}
+	if e.Agreed {
+		j.Agreed = e.Submitted
+	} else if e.Kind != Copy {
+		j.Agreed = 0
+	}
+	h.Jobs[e.Job] = j
 	if e.Name != "" && e.Replaces {
 		h.Replacer, h.ReplacerSubmitted = e.Label(), e.Submitted
+	}
+	if e.Replaces {
+		h.Rows = 0
 	}
 	if e.Kind != Copy {
 		h.Rows += e.Rows - e.RemovedRows
 	}
 }
 
-// noteSkips takes over the skips of an entry. A full load that appends knows nothing of them, and one that replaces all
-// rows ends them.
-func (h *head) noteSkips(e *Entry) {
-	if j := h.Jobs[e.Job]; e.Kind == Incremental || e.Replaces && !e.compacts() {
-		j.Skips = e.Skips
-		h.Jobs[e.Job] = j
+// openIndex verifies the index once. It returns nil if there is none.
+func (l *Ledger) openIndex() (_ *consumed.List, err error) {
+	if l.index == nil {
+		l.index, err = l.List()
 	}
+	return l.index, err
 }
 
 // copyOf is maps.Clone with a result that is never nil.

@@ -1,8 +1,9 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
-	"fmt"
+	"iter"
 	"path"
 	"slices"
 
@@ -10,56 +11,65 @@ import (
 	"fletch/internal/base/plan"
 )
 
-// A full load adds nothing to the index. The job's next incremental run compares its files with the load's entry, and
-// leaves a mark for each loaded file that it does not record. Later runs read that entry only if they meet a mark.
+// An untracked load adds nothing to the index. The next tracked run of each job compares its files with the load's
+// entry, and leaves marks for the loaded files that it does not record. Without fingerprints, a loaded file is known by
+// its name apart from compression, or by its base name and time.
 
-func loadMark(in Input) consumed.Entry { return mark("", "loaded", uncompressed(in.Name)) }
+func loadMarks(in Input) []consumed.Entry {
+	marks := []consumed.Entry{mark("loaded", uncompressed(in.Name))}
+	if in.OnDisk() {
+		marks = append(marks, mark("loaded time", path.Base(uncompressed(in.Name)), in.Version))
+	}
+	return marks
+}
 
-// movedLoadMark leads to a loaded file on a disk after a move.
-func movedLoadMark(in Input) consumed.Entry { return mark("", "loaded time", in.Stem(), in.Version) }
+// LoadedFiles returns the files of the view's untracked loads that have bytes, with the load of each.
+func (v *View) LoadedFiles() iter.Seq2[*Entry, Input] {
+	return func(yield func(*Entry, Input) bool) {
+		for _, e := range v.Loads {
+			for _, in := range e.Inputs {
+				if e.IsUntracked() && in.Size > 0 && !yield(e, in) {
+					return
+				}
+			}
+		}
+	}
+}
 
-// maxLoadMarks bounds what one commit adds for the latest loads.
-const maxLoadMarks = 1 << 20
-
-// LoadMarks returns the marks for the files of the view's loads, except those that the commit records.
+// LoadMarks returns the marks for those files, except the ones that the commit records.
 func (v *View) LoadMarks(isRecorded func(name string) bool) (marks []consumed.Entry) {
-	for _, e := range v.Loads {
-		for _, in := range e.Inputs {
-			if isRecorded(in.Name) || len(marks) >= maxLoadMarks {
-				continue
-			}
-			if marks = append(marks, loadMark(in)); in.OnDisk() {
-				marks = append(marks, movedLoadMark(in))
-			}
+	for _, in := range v.LoadedFiles() {
+		if !isRecorded(in.Name) {
+			marks = append(marks, loadMarks(in)...)
 		}
 	}
 	return marks
 }
 
-// findLoads finds the loads since the job's last incremental run. Once the job has a position, it leaves out what other
-// jobs append, because they make other rows.
-func (l *Ledger) findLoads(ctx context.Context, v *View, job string, roots []plan.Root) (err error) {
-	after, known := l.head.Jobs[job].Advanced, l.Manifest.Roots
-	hasRun := slices.ContainsFunc(known, func(r plan.Root) bool { return r.Job == job }) // perhaps without an entry
-	first := after == 0 && (!hasRun || l.head.Jobs[job].Restored > 0)
-	isNewTable := func(r plan.Root) bool { return !isOfFiles(r) && !slices.Contains(known, r) }
-	if slices.ContainsFunc(roots, isNewTable) {
+// findLoads finds the loads since the job's last tracked run. For a table or a connector without a position, it finds
+// all, because these leave no marks.
+func (l *Ledger) findLoads(ctx context.Context, v *View, job string, s Scope) (err error) {
+	after := v.Since
+	isNewTable := func(r plan.Root) bool { return !isOfFiles(r) && !slices.Contains(l.Manifest.Roots, r) }
+	if s.LoadsTables || slices.ContainsFunc(s.Roots, isNewTable) {
 		after = 0
 	}
-	if len(roots) == 0 || l.head.Loaded <= after {
+	if !s.Tracked || l.head.Loaded <= after {
 		return nil
 	}
 	v.Loads, err = l.loadsAfter(ctx, after, job)
-	v.Loads = slices.DeleteFunc(v.Loads, func(e *Entry) bool { return e.Job != job && !first && !e.overwrites() })
-	unlisted := slices.ContainsFunc(v.Loads, func(e *Entry) bool { return e.Unlisted })
-	v.Untracked = v.Untracked || unlisted || first && l.lostPage != "" && l.Manifest.Consumed == nil
+	isFirst := !l.knows(job)
+	mayBeOwn := func(e *Entry) bool {
+		return e.IsUntracked() && e.Unlisted && e.Number > v.Since && (e.Job == job || isFirst)
+	}
+	v.Unrecorded = v.Unrecorded || slices.ContainsFunc(v.Loads, mayBeOwn) || isFirst && l.lostPage != ""
 	return err
 }
 
 // loadsAfter returns the loads whose rows the output still has, and which may be those of a job.
 func (l *Ledger) loadsAfter(ctx context.Context, number int64, job string) (loads []*Entry, _ error) {
 	err := l.each(ctx, number, func(e *Entry) bool {
-		if e.Kind == Full && (e.Replaces || !l.areApart(e.Job, job)) {
+		if e.Kind == Full && (e.Overwrites() || !l.areApart(e.Job, job)) {
 			loads = append(loads, e)
 		}
 		return !e.Replaces || e.Rewrites
@@ -67,80 +77,30 @@ func (l *Ledger) loadsAfter(ctx context.Context, number int64, job string) (load
 	return loads, err
 }
 
-// matchLoads compares names, sizes and versions, because a full load takes no fingerprints.
+// matchLoads sets Evidence.Load. It reads the entries of earlier loads only if a file has one of their marks.
 func (p *Position) matchLoads(ctx context.Context, files []Input, evidence []Evidence) error {
 	if p.ledger.head.Loaded == 0 {
 		return nil
 	}
 	var marks []consumed.Entry
 	for _, f := range files {
-		marks = append(marks, loadMark(f), movedLoadMark(f))
+		marks = append(marks, loadMarks(f)...)
 	}
-	answers, err := find(p.Index, marks, func(e consumed.Entry) consumed.Entry { return e })
-	if err == nil && !p.hasAllLoads && slices.ContainsFunc(answers, func(q consumed.Query) bool { return q.Same }) {
-		var all []*Entry
-		all, err = p.ledger.loadsAfter(ctx, 0, p.job)
-		p.loaded, p.hasAllLoads = byLoadKey(all), true
+	answers, err := find(p.Index, marks, itself)
+	loads := View{Loads: p.loads}
+	if err == nil && slices.ContainsFunc(answers, consumed.Query.Found) {
+		loads.Loads, err = p.ledger.loadsAfter(ctx, 0, p.job)
 	}
-	if err != nil || len(p.loaded) == 0 {
-		return err
-	}
-	listed := map[string]bool{}
-	for _, f := range files {
-		listed[f.Name] = true
-	}
-	for i, f := range files {
-		for _, key := range loadKeys(&f) {
-			was, ok := p.loaded[key]
-			if ok && (uncompressed(f.Name) == uncompressed(was.Name) || !listed[was.Name] && f.resembles(*was.Input)) {
-				evidence[i].Load, evidence[i].Changed = was.by, was.Name == f.Name && was.Entry() != f.Entry()
-				break
-			}
+	byMark := map[consumed.Entry]*Entry{}
+	for e, in := range loads.LoadedFiles() {
+		for _, m := range loadMarks(in) {
+			byMark[m] = e
 		}
 	}
-	return nil
-}
-
-type loadedFile struct {
-	*Input
-	by *Entry
-}
-
-func loadKeys(in *Input) []string {
-	size := fmt.Sprint(in.Size)
-	return []string{uncompressed(in.Name), in.Stem(), size + "/" + in.Stem(), size + "@" + in.Version}
-}
-
-func byLoadKey(loads []*Entry) map[string]loadedFile {
-	files := map[string]loadedFile{}
-	for _, e := range loads {
-		for i := range e.Inputs {
-			for _, key := range loadKeys(&e.Inputs[i]) {
-				files[key] = loadedFile{&e.Inputs[i], e}
-			}
+	for i := 0; i < len(files) && len(byMark) > 0; i++ {
+		for _, m := range loadMarks(files[i]) {
+			evidence[i].Load = cmp.Or(evidence[i].Load, byMark[m])
 		}
 	}
-	return files
-}
-
-// HasOnlyRead reports whether all inputs of a full load are among some files, wherever these are now.
-func (e *Entry) HasOnlyRead(files []Input) bool {
-	key := func(in Input) string { return fmt.Sprint(in.Stem(), "/", in.Size, "@", in.Version) }
-	listed := map[string]bool{}
-	for _, f := range files {
-		listed[key(f)] = f.Version != ""
-	}
-	return len(e.Inputs) > 0 && !slices.ContainsFunc(e.Inputs, func(in Input) bool { return !listed[key(in)] })
-}
-
-// resembles reports whether a file may be an earlier one that has no fingerprint, perhaps moved or compressed.
-func (in Input) resembles(was Input) bool {
-	unchanged := in.Size == was.Size && in.Version == was.Version
-	switch {
-	case unchanged && in.Stem() == was.Stem():
-		return !OfOtherDates(in.Name, was.Name)
-	case InSeries(in.Name, was.Name):
-		return false
-	}
-	return unchanged || in.Stem() == was.Stem() && (in.Size == was.Size || path.Ext(in.Name) != path.Ext(was.Name))
+	return err
 }

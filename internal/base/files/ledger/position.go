@@ -2,14 +2,12 @@ package ledger
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 
 	"fletch/internal/base/files/consumed"
-	"fletch/internal/base/plan"
 )
 
 // Position is what one job has consumed of files for an output.
@@ -21,14 +19,17 @@ type Position struct {
 	Damage  error
 	IsNew   bool // the job has not written to the output yet
 
-	ledger *Ledger
-	job    string
-	rivals []rival
+	ledger      *Ledger
+	run         Run
+	job         string // the run's, or the one whose position it continues
+	equivalence *Equivalence
+	rivals      []rival
 
-	// Examine sets these.
-	roots, formerRoots []string              // the directories that the job reads, and has read
-	loaded             map[string]loadedFile // see matchLoads
-	hasAllLoads        bool
+	loads []*Entry // as in View; Examine sets them
+
+	// See readHistory.
+	readings  *Readings
+	arguments map[consumed.Salt]Arguments
 }
 
 // rival is the position of another job, which may be the same job under another name.
@@ -41,10 +42,11 @@ func (l *Ledger) areApart(a, b string) bool { return slices.Contains(l.head.Apar
 // maxRivals bounds the lookups for each new file after a job's first run.
 const maxRivals = 16
 
-// Position returns that of a job. The first job of an output shares one with the jobs that have a root, but no entry.
-func (l *Ledger) Position(job string) (*Position, error) {
-	p := &Position{ledger: l, job: job}
-	index, err := l.List()
+// Position returns that of a run's job. The first job of an output shares one with the jobs that have a root, but no entry.
+func (l *Ledger) Position(r Run, e *Equivalence) (*Position, error) {
+	job := r.Job
+	p := &Position{ledger: l, run: r, job: job, equivalence: e}
+	index, err := l.openIndex()
 	if errors.Is(err, consumed.ErrDamaged) {
 		p.Damage = err
 	} else if err != nil {
@@ -61,7 +63,7 @@ func (l *Ledger) Position(job string) (*Position, error) {
 		settled[its] = settled[its] || l.areApart(job, other)
 	}
 	latestFirst := func(a, b string) int {
-		return cmp.Or(cmp.Compare(l.head.Jobs[b].Advanced, l.head.Jobs[a].Advanced), cmp.Compare(a, b))
+		return cmp.Or(cmp.Compare(l.head.Jobs[b].since(), l.head.Jobs[a].since()), cmp.Compare(a, b))
 	}
 	for _, other := range slices.SortedFunc(maps.Keys(readers), latestFirst) {
 		if its := readers[other]; !settled[its] && (p.IsNew || len(p.rivals) < maxRivals) {
@@ -100,48 +102,40 @@ func (l *Ledger) addReader(p *Proposal) {
 	h.Jobs[p.Job] = j
 }
 
-// lastRoots returns those of the job's last run, as far as the ledger shows.
-func (p *Position) lastRoots() []string {
-	return p.formerRoots[max(len(p.formerRoots)-len(p.roots), 0):]
+func (p *Position) rename(name string) {
+	p.Name, p.Index = name, p.Index.In(consumed.SpaceOf(name), p.equivalence.salts)
 }
-
-func (p *Position) rename(name string) { p.Name, p.Index = name, p.Index.In(consumed.SpaceOf(name)) }
 
 // Continue makes it the position of another job, which Evidence has named.
 func (p *Position) Continue(job string) {
 	p.rename(p.ledger.readers()[job])
-	p.rivals, p.job, p.IsNew = nil, job, false
+	p.job, p.IsNew = job, false
+	p.rivals, p.readings = nil, nil
+	for _, s := range p.ledger.equivalence(p.run, job).Salts() {
+		p.equivalence.Accept(Arguments{Salt: s})
+	}
 }
 
-// Missed returns the job's latest entries in another output that were for this one too, with the files that this one
-// lacks. That shows a restore from a backup, which takes the ledger back as well. key is as in Run.Outputs.
-func (p *Position) Missed(ctx context.Context, key string, other *Position) (missed []*Entry, _ error) {
-	if other.ledger.head.Jobs[p.job].Began == p.ledger.head.Jobs[p.job].Began {
-		return nil, nil
+// Has reports for each of some files whether the position has its name.
+func (p *Position) Has(files []Input) ([]bool, error) {
+	has := make([]bool, len(files))
+	answers, err := find(p.Index, files, Input.Entry)
+	for i, a := range answers {
+		has[i] = a.Found()
 	}
-	var failed error
-	var redone []string
-	err := other.ledger.each(ctx, 0, func(e *Entry) bool {
-		isRedo, isOwn := e.Repair == plan.Redo, slices.Contains(e.Outputs, key)
-		if isOwn {
-			redone = append(redone, e.Redoes...)
-		}
-		if slices.Contains(redone, e.Commit) || isRedo && !isOwn {
-			return true
-		}
-		if e.Job != p.job || !isOwn {
-			return e.Job != p.job
-		}
-		read := slices.DeleteFunc(slices.Clone(e.Inputs), func(in Input) bool { return in.Use != Consumed })
-		var answers []consumed.Query
-		answers, failed = find(p.Index, read, Input.Entry)
-		lacks := !slices.ContainsFunc(answers, func(q consumed.Query) bool { return q.Position >= 0 })
-		if lacks {
-			missed = append(missed, e)
-		}
-		return (lacks || isRedo) && failed == nil && e.Repair != plan.Rebuild
-	})
-	return missed, cmp.Or(err, failed)
+	return has, err
+}
+
+// Record returns what the index gains if a run records a listed file.
+func Record(in Input, r Run) []consumed.Entry {
+	entries := in.indexEntries(r.Salt())
+	if in.Head != "" {
+		entries = append(entries, contentMark(in.Head))
+	}
+	if anchor, ok := in.anchor(); ok {
+		entries = append(entries, anchorMark(anchor))
+	}
+	return entries
 }
 
 // Change returns an empty change of the position.
@@ -161,3 +155,5 @@ func find[T any](index *consumed.List, items []T, entry func(T) consumed.Entry) 
 	}
 	return answers, err
 }
+
+func itself(e consumed.Entry) consumed.Entry { return e }

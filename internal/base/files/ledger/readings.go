@@ -32,8 +32,8 @@ func (h *History) SharesPosition(e *Entry, job string) bool {
 	return e.Job == job || reads && alsoReads && own == its
 }
 
-// Readings returns those of a job's position, and of all full loads. It leaves out the lookup tables of
-// incremental runs.
+// Readings returns those of a job's position, and of all untracked loads. It leaves out the lookup tables of
+// tracked runs.
 func (h *History) Readings(job string) *Readings {
 	all := &Readings{ByName: map[string][]*Reading{}}
 	for _, e := range h.Entries {
@@ -43,7 +43,7 @@ func (h *History) Readings(job string) *Readings {
 		if e.Replaces {
 			all = &Readings{ByName: map[string][]*Reading{}}
 		}
-		if e.Kind == Full || h.SharesPosition(e, job) {
+		if e.IsUntracked() || h.SharesPosition(e, job) {
 			all.add(e)
 		}
 	}
@@ -51,7 +51,7 @@ func (h *History) Readings(job string) *Readings {
 }
 
 func (all *Readings) add(e *Entry) {
-	if e.Kind == Full && e.Repair == "" { // it takes no name from another run
+	if e.IsUntracked() && e.Repair == "" { // it takes no name from another run
 		for _, in := range e.Inputs {
 			r := all.begin(e, in)
 			r.Names, all.ByName[in.Name] = []Input{in}, append(all.ByName[in.Name], r)
@@ -65,7 +65,7 @@ func (all *Readings) add(e *Entry) {
 	}
 	replaced := map[*Reading]bool{}
 	for i, in := range e.Inputs {
-		if in.Use != Consumed && e.Kind != Full {
+		if in.Use != Consumed && !e.IsUntracked() {
 			continue
 		}
 		r := all.begin(e, in)
@@ -82,7 +82,7 @@ func (all *Readings) add(e *Entry) {
 	for i, in := range e.Inputs {
 		switch {
 		case in.Use == Consumed || in.Use == Loaded:
-		case e.Repair == plan.Rebuild: // it is a copy of a file that this entry has read
+		case e.Repair == plan.Rebuild && in.Was != "": // it is a copy of a file that this entry has read
 			all.name(in, slices.Clone(all.ByName[in.Was])...)
 		case len(former[i]) > 0:
 			all.name(in, former[i]...)

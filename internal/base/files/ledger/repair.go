@@ -14,6 +14,11 @@ import (
 func (h *History) Removal(repair *Entry) *plan.Removal {
 	r := &plan.Removal{All: repair.Repair == plan.Rebuild}
 	if r.All {
+		for _, e := range h.Entries {
+			if h.fates[e] == Live {
+				r.Files, r.Rows = append(r.Files, e.Files...), r.Rows+e.Rows
+			}
+		}
 		return r
 	}
 	overtaken := map[string]bool{} // partitions
@@ -80,19 +85,16 @@ func (c *Commit) admitRepair(ctx context.Context) (earlier []Entry, _ error) {
 	if found < len(p.Redoes) || revived || l.head.Number < p.Seen {
 		return nil, fault.Permanentf("%w since this %s began: repeat the command", manifest.ErrConflict, p.Repair)
 	}
-	if c.Run.Removal = h.Removal(&p.Entry); !p.Replaces {
+	c.Run.Removal = h.Removal(&p.Entry)
+	c.Run.Removal.ErasesOthers = p.ErasesOthers
+	if !p.Replaces {
 		p.RemovedRows = c.Run.Removal.Rows
 	}
-	j := l.head.Jobs[p.Job]
-	j.Repairs = p.Repaired
 	for _, e := range h.Entries {
 		if e.Job == p.Job && e.ID() == p.ID() {
 			earlier = append(earlier, *e)
-		} else if e.Job == p.Job && h.Has(e) && !p.Replaces {
-			j.Repairs ^= e.Repaired
 		}
 	}
-	l.head.Jobs[p.Job] = j
 	return earlier, nil
 }
 

@@ -37,15 +37,13 @@ func (l *Ledger) restore(ctx context.Context, audit plan.Audit) error {
 		l.revive(e)
 	}
 	for _, e := range slices.Concat(undone, revived) {
-		for _, in := range e.Inputs {
-			if givenUp := in.Use == Adopted && in.Was == ""; in.Use != Loaded && !givenUp {
-				change.Removes[e.indexed(in).Key()] = true
-			}
+		for _, entry := range e.indexed() {
+			change.Removes[entry.Key()] = true
 		}
 	}
-	// No entry can put back the files that a rebuild has taken over, if only the index had them.
-	isUnknown := func(e *Entry) bool { return e.Unlisted || e.Repair == plan.Rebuild && l.head.Opaque }
-	if len(undone) < len(audit.Undone) || slices.ContainsFunc(undone, isUnknown) {
+	// No entry can put back the index that a rebuild has replaced.
+	isUnknown := func(e *Entry) bool { return e.Unlisted && !e.IsUntracked() || e.Repair == plan.Rebuild }
+	if len(undone) < len(audit.Undone) || slices.ContainsFunc(slices.Concat(undone, revived), isUnknown) {
 		l.head.Ahead = l.head.Number + 1
 	}
 	entries = slices.DeleteFunc(entries, func(e *Entry) bool { return l.head.Undone[e.Commit] })
@@ -58,19 +56,29 @@ func among(entries []*Entry, commits []string) []*Entry {
 	return slices.DeleteFunc(slices.Clone(entries), func(e *Entry) bool { return !slices.Contains(commits, e.Commit) })
 }
 
-func (e *Entry) indexed(in Input) consumed.Entry {
-	return consumed.SpaceOf(e.Position).Translate(in.Entry())
+// indexed returns what an entry has added to the index for its inputs, and a restore takes back. What the user has
+// given up stays so.
+func (e *Entry) indexed() (entries []consumed.Entry) {
+	space := consumed.SpaceOf(e.Position)
+	for _, in := range e.Inputs {
+		if givenUp := in.Use == Adopted && in.Was == ""; in.Use == Loaded || givenUp {
+			continue
+		}
+		for _, entry := range in.indexEntries(e.Salt()) {
+			entries = append(entries, space.Translate(entry))
+		}
+	}
+	return entries
 }
 
 func (l *Ledger) undo(e *Entry) {
 	s, j := &l.Manifest.State, l.head.Jobs[e.Job]
 	j.Restored = min(cmp.Or(j.Restored, e.Number), e.Number)
-	j.Repairs ^= e.Repaired
 	l.head.Jobs[e.Job], l.head.Undone[e.Commit] = j, true
 	s.Commits = slices.DeleteFunc(s.Commits, func(id string) bool { return id == e.Commit })
-	s.Runs = slices.DeleteFunc(s.Runs, func(label string) bool {
-		return label == e.Label() || slices.Contains(e.Supersedes, label)
-	})
+	for _, label := range append([]string{e.Label()}, e.Supersedes...) {
+		s.RemoveLabel(label)
+	}
 	for _, a := range e.Advances {
 		l.move(e.Job, a.Source, a.From)
 	}
@@ -83,8 +91,8 @@ func (l *Ledger) keepLabels(remaining, undone []*Entry) {
 		isRepair := func(u *Entry) bool {
 			return u.Repair != "" && (u.Label() == e.Label() || slices.Contains(u.Supersedes, e.Label()))
 		}
-		if slices.ContainsFunc(undone, isRepair) && !slices.Contains(s.Runs, e.Label()) {
-			s.Runs = append(s.Runs, e.Label())
+		if slices.ContainsFunc(undone, isRepair) && !s.HasLabel(e.Label()) {
+			s.AddLabels(e.Label())
 		}
 	}
 }
@@ -93,7 +101,7 @@ func (l *Ledger) revive(e *Entry) {
 	s := &l.Manifest.State
 	delete(l.head.Undone, e.Commit)
 	if s.Commits = append(s.Commits, e.Commit); e.Name != "" {
-		s.Runs = append(append(s.Runs, e.Supersedes...), e.Label())
+		s.AddLabels(append(slices.Clip(e.Supersedes), e.Label())...)
 	}
 	for _, a := range e.Advances {
 		l.move(e.Job, a.Source, a.To)
@@ -113,28 +121,24 @@ func (l *Ledger) move(job, source, to string) {
 
 // replay computes the summary from the entries that count, the latest first, and puts back the keys that these have.
 func (l *Ledger) replay(entries []*Entry, change *consumed.Change) {
-	h, s := &l.head, &l.Manifest.State
-	h.Rows, h.Replacer, h.ReplacerSubmitted, s.Replacer = 0, "", 0, ""
+	h := &l.head
+	h.Rows, h.Replacer, h.ReplacerSubmitted = 0, "", 0
 	for name, j := range h.Jobs {
-		j.Latest, j.Submitted, j.Advanced, j.Skips = "", 0, 0, nil
-		h.Jobs[name] = j
+		h.Jobs[name] = job{
+			Equivalent: j.Equivalent,
+			ReadsFiles: j.ReadsFiles,
+			Position:   j.Position,
+			Restored:   j.Restored,
+			Skips:      j.Skips,
+		}
 	}
 	for _, e := range slices.Backward(entries) {
-		h.noteSkips(e)
+		h.summarize(e)
 	}
+	l.Manifest.Replacer = h.Replacer
 	for _, e := range entries {
-		if j := h.Jobs[e.Job]; e.Kind == Incremental && e.Repair != plan.Redo {
-			j.Advanced = max(j.Advanced, e.Number)
-			h.Jobs[e.Job] = j
-		}
-		if s.Replacer == "" {
-			h.summarize(e)
-		}
-		if s.Replacer == "" && e.Replaces {
-			s.Replacer = e.Label()
-		}
-		for _, in := range e.Inputs {
-			if entry := e.indexed(in); in.Use != Loaded && change.Removes[entry.Key()] {
+		for _, entry := range e.indexed() {
+			if change.Removes[entry.Key()] {
 				delete(change.Removes, entry.Key())
 				change.Entries = append(change.Entries, entry)
 			}

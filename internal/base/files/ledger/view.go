@@ -16,80 +16,86 @@ import (
 type View struct {
 	Name string // of the output
 	manifest.Manifest
-	Number   int64  // of the latest entry
-	Advanced int64  // of the job's latest incremental one
-	Args     string // likewise
-	Repairs  int64  // equal in outputs that have the same repairs of the job
-	Skips    Skips  // of the job
-
+	Number int64 // of the latest entry
+	Since  int64 // of the job's latest tracked one
+	// Arguments are those of that entry. Equivalence says whether they are the run's, and the decision may add to it.
+	Arguments   Arguments
+	Equivalence *Equivalence
 	// Submitted is the time of the job's named run that began last.
 	Submitted int64
 	// ReplacerSubmitted is the time of the manifest's Replacer, or 0 if that has no entry.
 	ReplacerSubmitted int64
-	// Namesakes are the runs with the same name and other arguments. One without an entry is zero.
-	Namesakes []Entry
-	// Loads are the full loads that an incremental run may repeat, the latest first.
+	// SameName has the runs with the same name and other arguments. One without an entry is zero.
+	SameName []Entry
+	// Loads are the loads whose input a tracked run may repeat, the latest first.
 	Loads []*Entry
 	// Restored has the job's entries that were undone since its latest commit. Undone has all such commits.
 	Restored []*Entry
 	Undone   map[string]bool
+	// Lacks has the runs that the job's other outputs have, and this one should have: see Ledger.Lacks.
+	Lacks []*Entry
 
 	// Lost says that the job's position and runs were lost. Ahead says that a restore has undone unknown commits.
 	Lost, Ahead bool
-	// Untracked says that the output has rows of jobs, whose inputs neither a position nor an entry names.
-	Untracked bool
+	// Unrecorded says that the output has rows of jobs, whose inputs neither a position nor an entry names.
+	Unrecorded bool
 	// Truncated says that a table has lost all its rows, and Foreign that it has only rows of other programs.
 	Truncated, Foreign bool
-	// Replaced says that another table has taken its place.
-	Replaced bool
+	// Recreated says that another table has taken its place.
+	Recreated bool
 }
 
-// View returns the view of a run. roots are those of its sources with a position.
-func (l *Ledger) View(ctx context.Context, r Run, roots []plan.Root) (*View, error) {
+// Scope says what a run reads.
+type Scope struct {
+	Tracked bool // as in Entry
+	// Roots are those of its sources with a position.
+	Roots []plan.Root
+	// LoadsTables says that it is a load of a table or a connector, which no earlier one may have read.
+	LoadsTables bool
+}
+
+// View returns the view of a run.
+func (l *Ledger) View(ctx context.Context, r Run, s Scope) (*View, error) {
 	h, j, m := &l.head, l.head.Jobs[r.Job], l.Manifest
 	v := &View{
-		Name:      l.Name,
-		Manifest:  m,
-		Number:    h.Number,
-		Advanced:  j.Advanced,
-		Args:      j.Args,
-		Repairs:   j.Repairs,
-		Skips:     j.Skips,
-		Submitted: j.Submitted,
-		Undone:    h.Undone,
-		Lost:      h.Lost > j.Advanced,
-		Ahead:     h.Ahead > j.Advanced,
-		Untracked: l.isUntracked(r),
-		Truncated: l.contents == plan.NoRecords && (h.Rows > 0 || h.Number == 0 && len(m.Commits) > 0),
-		Replaced:  l.contents == plan.ReplacedRecords && len(m.Roots) > 0,
-		Foreign:   l.contents == plan.SomeRecords && h.Rows == 0 && len(m.Roots) == 0,
+		Name:        l.Name,
+		Manifest:    m,
+		Number:      h.Number,
+		Since:       j.since(),
+		Arguments:   j.Arguments,
+		Equivalence: l.equivalence(r, r.Job),
+		Submitted:   j.Submitted,
+		Undone:      h.Undone,
+		Lost:        h.Lost > j.since(),
+		Ahead:       h.Ahead > j.since(),
+		Unrecorded:  l.Occupied || h.Unrecorded && !l.knows(r.Job) || l.hasLoadWithoutEntry(r),
+		Truncated:   l.contents == plan.NoRecords && (h.Rows > 0 || h.Number == 0 && len(m.Commits) > 0),
+		Recreated:   l.contents == plan.ReplacedRecords && len(m.Commits) > 0,
+		Foreign:     l.contents == plan.SomeRecords && h.Rows == 0 && len(m.Roots) == 0,
 	}
 	if h.Replacer == m.Replacer {
 		v.ReplacerSubmitted = h.ReplacerSubmitted
 	}
-	return v, cmp.Or(l.findNamesakes(ctx, v, r), l.findRestored(ctx, v, r.Job), l.findLoads(ctx, v, r.Job, roots))
+	if err := l.recallNames(ctx, &v.State); err != nil {
+		return nil, err
+	}
+	return v, cmp.Or(l.findSameName(ctx, v, r), l.findRestored(ctx, v, r.Job), l.findLoads(ctx, v, r.Job, s))
 }
 
-func (l *Ledger) isUntracked(r Run) bool {
-	m := l.Manifest
-	if l.Occupied || len(m.Parts) > 0 {
-		return m.Consumed == nil && (l.head.Loaded == 0 || l.head.Rows != m.Rows)
-	}
-	return l.hasLoadWithoutEntry(r)
+// knows reports whether a job has a position, perhaps without an entry.
+func (l *Ledger) knows(job string) bool {
+	isOwn := func(r plan.Root) bool { return r.Job == job }
+	return l.head.Jobs[job].since() > 0 || slices.ContainsFunc(l.Manifest.Roots, isOwn)
 }
 
-func (l *Ledger) findNamesakes(ctx context.Context, v *View, r Run) error {
-	for _, label := range l.Manifest.Runs {
-		if r.isNamesake(label) {
-			v.Namesakes = append(v.Namesakes, Entry{})
-		}
-	}
-	unknown := v.Namesakes
+func (l *Ledger) findSameName(ctx context.Context, v *View, r Run) error {
+	v.SameName = make([]Entry, v.CountSameName(r.Label()))
+	unknown := v.SameName
 	if len(unknown) == 0 {
 		return nil
 	}
 	return l.each(ctx, 0, func(e *Entry) bool {
-		if r.isNamesake(e.Label()) {
+		if r.sharesName(e.Run) {
 			unknown[0], unknown = *e, unknown[1:]
 		}
 		return len(unknown) > 0
@@ -101,7 +107,7 @@ func (l *Ledger) findRestored(ctx context.Context, v *View, job string) error {
 	if first == 0 {
 		return nil
 	}
-	index, _ := l.List() //nolint:errcheck // Position reports it, and a connector's index is in memory
+	index, _ := l.openIndex() //nolint:errcheck // Position reports it, and a connector's index is in memory
 	index = cmp.Or(index, new(consumed.List))
 	redone := map[string]bool{}
 	return l.eachStored(ctx, first-1, func(e *Entry) bool {
@@ -114,8 +120,8 @@ func (l *Ledger) findRestored(ctx context.Context, v *View, job string) error {
 		}
 		undone := *e
 		undone.Inputs = slices.DeleteFunc(slices.Clone(e.Inputs), func(in Input) bool { // another entry may have it too
-			_, same, err := index.Find(e.indexed(in))
-			return same && err == nil
+			at, _, err := index.Find(consumed.SpaceOf(e.Position).Translate(in.Entry()))
+			return at >= 0 && err == nil
 		})
 		v.Restored = append(v.Restored, &undone)
 		return true
@@ -130,16 +136,6 @@ func (v *View) Outdates(consumes []byte, update *plan.Update) bool {
 	}
 	_, _, err := consumed.Next(v.Manifest, loc)
 	return errors.Is(err, manifest.ErrConflict)
-}
-
-// FileRoots returns the directories from which a job has consumed files.
-func (v *View) FileRoots(job string) (dirs []string) {
-	for _, root := range v.Roots {
-		if root.Job == job && isOfFiles(root) {
-			dirs = append(dirs, root.Path)
-		}
-	}
-	return dirs
 }
 
 func isOfFiles(r plan.Root) bool { return !strings.HasPrefix(r.Path, plan.ConnectorRoot) }

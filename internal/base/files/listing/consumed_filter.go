@@ -14,38 +14,28 @@ import (
 type ConsumedFilter struct {
 	list   *consumed.List // of the first output
 	others []*consumed.List
-	// adoptAll drops all files, and keeps only their entries, and the names of the first ones.
-	adoptAll bool
-	Adopted  []consumed.Entry
-	Named    []ledger.Input
-	seen     []uint8 // a bit for each position in the list, because a listing may find a file twice
-	Count    int     // of these bits
-	hits     int     // see dropped
-	Err      error   // from reading the list; the listing's result is void then
+	seen   []uint8 // a bit for each position in the list, because a listing may find a file twice
+	Count  int     // of these bits
+	hits   int     // see dropped
+	Err    error   // from reading the list; the listing's result is void then
 }
-
-// maxAdoptedNames bounds the memory for adopting all files.
-const maxAdoptedNames = 100_000
 
 // NewConsumedFilter returns a filter for the lists of a job's outputs, of which there is at least one.
-func NewConsumedFilter(lists []*consumed.List, adoptAll bool) *ConsumedFilter {
-	return &ConsumedFilter{list: lists[0], others: lists[1:], adoptAll: adoptAll, seen: make([]uint8, lists[0].Len()/8+1)}
+func NewConsumedFilter(lists []*consumed.List) *ConsumedFilter {
+	return &ConsumedFilter{list: lists[0], others: lists[1:], seen: make([]uint8, lists[0].Len()/8+1)}
 }
 
-// keepAll returns a filter that drops nothing. Like any filter, it allows an input without files.
-func keepAll() *ConsumedFilter { return NewConsumedFilter([]*consumed.List{{}}, false) }
+// KeepAll returns a filter that drops nothing. Like any filter, it allows an input without files.
+func KeepAll() *ConsumedFilter { return NewConsumedFilter([]*consumed.List{{}}) }
 
-// drops reports whether the listing leaves out a file of the input. A nil filter drops none.
+// drops reports whether the listing leaves out a file. A nil filter drops none.
 func (c *ConsumedFilter) drops(f *File) bool {
-	if c != nil && c.adoptAll {
-		c.hits++
-		c.Adopted = append(c.Adopted, f.Entry())
-		if len(c.Named) < maxAdoptedNames {
-			c.Named = append(c.Named, f.Input())
-		}
-		return true
+	if c == nil {
+		return false
 	}
-	return c != nil && c.has(f)
+	q := []consumed.Query{{Entry: f.Entry()}}
+	c.findAll(q)
+	return q[0].Same
 }
 
 // dropped returns a number that rises whenever a file is dropped.
@@ -54,13 +44,6 @@ func (c *ConsumedFilter) dropped() int {
 		return 0
 	}
 	return c.hits
-}
-
-// has is drops for a file that may turn out not to be part of the input, so it adopts none.
-func (c *ConsumedFilter) has(f *File) bool {
-	q := []consumed.Query{{Entry: f.Entry()}}
-	c.findAll(q)
-	return q[0].Same
 }
 
 // findAll answers queries, and counts the files that are consumed.

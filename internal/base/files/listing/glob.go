@@ -90,7 +90,7 @@ func (l *listing) checkDirectories(ctx context.Context, pattern string, files []
 		if slices.ContainsFunc(tables.in.Patterns, names) || slices.ContainsFunc(files, isBelow) {
 			continue
 		}
-		if skipped, err := list(ctx, dir+"/"+pattern[len(name):], keepAll(), tables); err != nil || len(skipped.files) > 0 {
+		if skipped, err := list(ctx, dir+"/"+pattern[len(name):], KeepAll(), tables); err != nil || len(skipped.files) > 0 {
 			return fault.Permanentf("input %s matches the directory %s too, but would skip its files: "+
 				"add the pattern %[1]s/ to read them, as with source.Also, or move the directory away", name, dir)
 		}

@@ -91,7 +91,7 @@ func openForeignPart(ctx context.Context, loc plan.Location, m manifest.Manifest
 
 // UnnamedFiles lists the files of an output that its manifest does not name.
 func UnnamedFiles(ctx context.Context, loc plan.Location, m manifest.Manifest) ([]File, error) {
-	found, err := Select(ctx, &plan.Input{Patterns: []string{loc.Path}, TablesAsFiles: true}, "", keepAll())
+	found, err := Select(ctx, &plan.Input{Patterns: []string{loc.Path}, TablesAsFiles: true}, "", KeepAll())
 	named := map[string]bool{}
 	for _, p := range m.Parts {
 		named[path.Base(p.Name)] = true

@@ -53,7 +53,7 @@ func provided(ctx context.Context, p provider.Provider, pattern string, conditio
 		options = fileref.Stamp(options, "")
 		var drop func(provider.Object) bool
 		if filter != nil {
-			drop = func(o provider.Object) bool { return !excluded(o.Name) && filter.has(fileOf(o)) }
+			drop = func(o provider.Object) bool { return !excluded(o.Name) && filter.drops(fileOf(o)) }
 		}
 		found, left, err = p.FindObserved(ctx, pattern, excluded, observe, drop)
 	case provider.Versioned:

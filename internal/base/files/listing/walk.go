@@ -165,7 +165,7 @@ func (w *walk) entry(d directory, e fs.DirEntry, parents []fs.FileInfo) error {
 	}
 	f := localFile(in.path, info, in.target, in.linked)
 	// Consumed files are not opened, because they are many, and may be unreadable by now.
-	if mayBeStale := d.shared || isLink; mayBeStale && (w.filter == nil || !w.filter.has(&f)) {
+	if mayBeStale := d.shared || isLink; mayBeStale && !w.filter.drops(&f) {
 		current, err := localfs.StatOpened(in.path)
 		if err != nil {
 			return err

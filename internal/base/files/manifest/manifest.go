@@ -163,3 +163,6 @@ func IsConsumed(name string) bool {
 func (m Manifest) WrittenBy(job string) bool {
 	return m.Job == job || m.Consumed != nil && m.Consumed.Job == job
 }
+
+// IsOwn reports whether a file name shows that Fletch has appended to a directory.
+func IsOwn(name string) bool { return IsConsumed(name) || IsSwappedPart(name) || IsAttemptPart(name) }

@@ -17,7 +17,8 @@ type State struct {
 	Replacer  string            `json:"replacer,omitempty"` // the latest of Runs with plan.Update.Replaces
 	Roots     []plan.Root       `json:"roots,omitempty"`
 	Positions map[string]string `json:"positions,omitempty"` // by source
-	Repaired  bool              `json:"repaired,omitempty"`  // plan.Update.Repairs of the latest commit with a position
+	// OldRuns has hashes of the labels for which Runs has no room: see labels.go.
+	OldRuns []byte `json:"old_runs,omitempty"`
 }
 
 // How many entries an output keeps.
@@ -41,14 +42,14 @@ func (s State) ForgetsCommits() bool { return len(s.Commits) >= maxCommits }
 
 // HasRun reports whether the run of an update has committed, or is superseded. The update may be nil.
 func (s State) HasRun(u *plan.Update) bool {
-	return u != nil && slices.Contains(s.Runs, u.Run) && (!u.Repeats || s.Has(u))
+	return u != nil && s.HasLabel(u.Run) && (!u.Repeats || s.Has(u))
 }
 
 // Next returns the state after a commit, whose update may be nil. Names of runs outlive the records that a commit replaces, but positions don't.
 // The caller must make sure that the output still has the state s when it commits.
 func (s State) Next(u *plan.Update, replace bool) (State, error) {
 	if replace {
-		s.Roots, s.Positions, s.Repaired = nil, nil, false
+		s.Roots, s.Positions = nil, nil
 	}
 	if u == nil {
 		return s, nil
@@ -56,13 +57,10 @@ func (s State) Next(u *plan.Update, replace bool) (State, error) {
 	if s.HasRun(u) {
 		return s, fault.WithClass(fault.Permanent, ErrDuplicate)
 	}
-	s.Runs = extended(s.Runs, maxRuns, append(slices.Clip(u.Supersedes), u.Run)...)
+	s.AddLabels(append(slices.Clip(u.Supersedes), u.Run)...)
 	s.Commits, s.Roots = extended(s.Commits, maxCommits, u.Commit), extended(s.Roots, maxRoots, u.Roots...)
 	if u.Replaces && u.Run != "" {
 		s.Replacer = u.Run
-	}
-	if len(u.Roots) > 0 {
-		s.Repaired = u.Repairs
 	}
 	if len(u.Positions) > 0 {
 		was := s.Positions
@@ -82,9 +80,12 @@ func (s State) Next(u *plan.Update, replace bool) (State, error) {
 	return s, nil
 }
 
-// Inherit returns the state of an output that is replaced by a copy of another one. It keeps its own names as far as there is room.
+// Inherit returns the state of an output that is replaced by a copy of another one. It keeps its own names too.
 func (s State) Inherit(original State) State {
-	original.Runs, original.Commits = extended(s.Runs, maxRuns, original.Runs...), extended(s.Commits, maxCommits, original.Commits...)
+	s.AddLabels(original.Runs...)
+	s.addOldRuns(slices.Collect(slices.Chunk(original.OldRuns, oldRunBytes)))
+	original.Runs, original.OldRuns = s.Runs, s.OldRuns
+	original.Commits = extended(s.Commits, maxCommits, original.Commits...)
 	return original
 }
 

@@ -1,9 +1,10 @@
-// Package newfiles is the part of decide.Decide that says which listed files an incremental job reads. It is pure. It
-// is a package of its own because jobinput.Splits needs it too.
+// Package newfiles is the part of decide.Decide that says which listed files a tracked run reads. It is pure. The rules:
+// docs/internals/runs.md.
 package newfiles
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -14,59 +15,42 @@ import (
 
 // Facts is what a listing has found.
 type Facts struct {
-	Outputs []Output
-	// Files are those that some output has not consumed as they are now.
+	Run     ledger.Run
+	Outputs []Output // that the run computes and tracks
+	// Files are those of the tracked sources. An incremental run leaves out what all outputs have consumed as it is now.
 	Files []File
+	// Lookups has the names of the other sources' files.
+	Lookups map[string]bool
 	// Roots are the directories that were listed.
 	Roots []string
-	// Unnamed counts further files, which only AdoptsAll allows.
-	Unnamed int
-	// Stale and Marks are the results of ledger.Position.FindStale for all outputs.
+	// Stale has the rows whose parts another job has replaced. Seen has the marks which say that there are no others.
 	Stale []*ledger.Stale
-	Marks []consumed.Entry
-}
-
-func (f *Facts) byName() map[string]*File {
-	files := make(map[string]*File, len(f.Files))
-	for i := range f.Files {
-		files[f.Files[i].Name] = &f.Files[i]
-	}
-	return files
-}
-
-func (f *Facts) gone() map[string]bool {
-	gone := map[string]bool{}
-	for i := range f.Files {
-		for _, e := range f.Files[i].Evidence {
-			for _, twin := range e.Twins {
-				gone[twin.Name] = twin.Gone
-			}
-		}
-	}
-	return gone
+	Seen  []consumed.Entry
 }
 
 // Output is an output of the job.
 type Output struct {
 	*ledger.View
-	Key    string          // as in ledger.Run.Outputs
-	Missed []*ledger.Entry // see ledger.Position.Missed
 	// Extends and Damage are those of ledger.Position.
 	Extends bool
 	Damage  error
 	Upserts bool
-	// Done says that an earlier try has published or staged it.
-	Done bool
 	// Continues is the job whose position this one has adopted, if any.
 	Continues string
-	// Gaps has the IDs of the abandoned runs whose rows it lacks.
-	Gaps []string
+	// Unsampled has the consumed files without a fingerprint. Those that are listed are among Facts.Files.
+	Unsampled ledger.Unsampled
+	// Unconsumed has the files of the job's own untracked loads that the position lacks.
+	Unconsumed []string
 }
 
 // File is a listed file.
 type File struct {
 	ledger.Input
 	Evidence []ledger.Evidence // by output
+	// Repeats is another new file that it begins with, if any.
+	Repeats string
+	// MayRepeat is plan.Input.EqualFiles of its source.
+	MayRepeat bool
 	// Original says that the run's first try was going to read it.
 	Original bool
 	// Deferred says that it has no fingerprint, because the run won't read it.
@@ -82,25 +66,32 @@ func (f File) HasEvidence() bool {
 type Request struct {
 	Adopt, Reread bool
 	Limit         Limit
-	// Pinned limits the job to the original files.
-	Pinned bool
+	// Loads says that the run is not incremental, so it skips a consumed file only with Adopt.
+	Loads bool
+	// Pinned limits the run to its original files. Partial says that other outputs already have exactly these.
+	Pinned, Partial bool
 }
 
 // RequestOf returns the request of a run's first try.
 func RequestOf(g *plan.Graph) Request {
-	run := cmp.Or(g.Run, &plan.RunSpec{})
-	return Request{Adopt: g.Adopt, Reread: run.Reread, Limit: Limit{Files: run.MaxFiles, Bytes: run.MaxBytes}}
+	return Request{
+		Adopt:  g.Adopt,
+		Reread: g.Run.Reread,
+		Limit:  Limit{Files: g.Run.MaxFiles, Bytes: g.Run.MaxBytes},
+		Loads:  !g.OnlyNew(),
+	}
 }
 
 // Result says what the job does.
 type Result struct {
-	// Recorded has the files that the job adds to its position, with their use, by their index in Facts.Files. It
-	// leaves the others for later runs.
+	// Recorded has the files that the job adds to its position, with their use, by their index in Facts.Files.
 	Recorded map[int]ledger.Input
-	// Apart is that of ledger.Proposal.
-	Apart []string
-	// Abandoned has the IDs of the abandoned runs whose files the job skips.
-	Abandoned       []string
+	// Waiting has the indexes of the new files that it leaves for later runs.
+	Waiting map[int]bool
+	// Apart is that of ledger.Proposal, and Accepted has the arguments that become equivalent to the run's.
+	Apart    []string
+	Accepted []ledger.Arguments
+
 	Warnings, Notes []string
 }
 
@@ -115,67 +106,20 @@ func (r Result) Inputs() (inputs []ledger.Input) {
 // Entries returns what the job adds to the index of each output.
 func (r Result) Entries(facts Facts) (entries []consumed.Entry) {
 	recorded := map[string]bool{}
-	for i := range r.Recorded {
-		recorded[facts.Files[i].Name] = true
+	for _, in := range r.Inputs() {
+		recorded[in.Name] = true
+		entries = append(entries, ledger.Record(in, facts.Run)...)
 	}
 	for _, o := range facts.Outputs {
 		entries = append(entries, o.LoadMarks(func(name string) bool { return recorded[name] })...)
 	}
 	for _, s := range facts.Stale { // a flag has answered the stop
-		entries = append(entries, s.Accepted())
+		entries = append(entries, s.Accepted...)
 	}
-	if len(r.Recorded) > 0 {
-		entries = append(entries, facts.Marks...)
-	}
-	traced := map[*ledger.Lineage]bool{nil: true}
-	for _, i := range slices.Sorted(maps.Keys(r.Recorded)) {
-		entries = append(entries, facts.Files[i].Entry())
-		for _, e := range facts.Files[i].Evidence {
-			if entries = append(entries, e.Marks...); r.Recorded[i].Use == ledger.Consumed {
-				entries = append(entries, e.ReadMarks...)
-			}
-			if !traced[e.Lineage] {
-				entries, traced[e.Lineage] = append(entries, e.Lineage.Marks...), true
-			}
-		}
+	if len(entries) > 0 {
+		entries = append(entries, facts.Seen...)
 	}
 	return entries
-}
-
-// Origins returns those of the job's ledger.Entry.
-func (r Result) Origins(facts Facts) (origins []string) {
-	traced := map[*ledger.Lineage]bool{nil: true}
-	for i, in := range r.Recorded {
-		for _, e := range facts.Files[i].Evidence {
-			if in.Use == ledger.Consumed && !traced[e.Lineage] {
-				origins, traced[e.Lineage] = append(origins, e.Lineage.Origins...), true
-			}
-		}
-	}
-	return ledger.SampleOrigins(origins)
-}
-
-// AdoptsAll reports whether --adopt applies to all present files, because no output has a position to compare them
-// with.
-func AdoptsAll(outputs []Output) bool {
-	return !slices.ContainsFunc(outputs, func(o Output) bool {
-		return o.Done || o.whyBlind() == "" && (o.Extends || len(o.Loads) > 0)
-	})
-}
-
-// whyBlind says why an output may have the rows of any file. It is empty if its ledger can be trusted.
-func (o *Output) whyBlind() string {
-	switch {
-	case o.Damage != nil:
-		return o.Damage.Error()
-	case o.Lost:
-		return "it has lost its list of consumed files"
-	case o.Untracked && !o.Upserts && o.Extends:
-		return "a full load has not recorded its files"
-	case o.Untracked && !o.Upserts:
-		return "it has rows but no list of consumed files"
-	}
-	return ""
 }
 
 // chooser holds the state of one call of Choose.
@@ -183,122 +127,138 @@ type chooser struct {
 	Facts
 	Request
 	Result
-	partial bool // some outputs are done
-	copied  bool // see looksCopied
-	byName  map[string]*File
-	gone    map[string]bool   // by the name of a twin
-	claimed []map[string]bool // by output: the vanished files that a listed one stands for
-	// replacements has the parts that stand for stale rows.
-	replacements map[string]bool
+	// adoptsAll says that --adopt applies to all new files, because no output can say which of them it has.
+	adoptsAll bool
+	undone    undoneFiles
 
-	adopted, moved, reread, alike []string
+	adopted, moved, reread []string // for the report
 }
 
-// Choose returns what the job reads and records, or an error if that could lose or double rows.
+// Choose returns what the job reads and records, or a stop.
 func Choose(facts Facts, request Request) (Result, error) {
-	c := newChooser(facts, request)
-	if err := cmp.Or(c.checkBlind(), c.checkStale(), c.checkRestored()); err != nil {
+	c := &chooser{Facts: facts, Request: request, Recorded: map[int]ledger.Input{}, Waiting: map[int]bool{}}
+	c.undone = undoneFilesOf(c.Outputs)
+	if err := cmp.Or(c.checkEvidence(), c.checkStale(), c.checkRestored()); err != nil {
 		return Result{}, err
 	}
-	var stopped []finding
-	adoptsAll := c.Adopt && AdoptsAll(c.Outputs)
+	var doubts []finding
 	for i := range c.Files {
-		if adoptsAll {
-			c.record(i, ledger.Adopted, "")
-		} else if f := c.judge(&c.Files[i]); !c.act(i, f) {
-			stopped = append(stopped, f)
+		if f := c.judge(&c.Files[i]); !c.act(i, f) {
+			doubts = append(doubts, f)
 		}
 	}
-	if len(stopped) > 0 {
-		return Result{}, stop(stopped)
+	if len(doubts) > 0 {
+		return Result{}, c.stop(doubts)
 	}
 	c.report()
 	return c.Result, nil
-}
-
-func newChooser(facts Facts, request Request) *chooser {
-	c := &chooser{Facts: facts, Request: request, Recorded: map[int]ledger.Input{}}
-	c.copied, c.byName, c.gone = looksCopied(c.Files), facts.byName(), facts.gone()
-	for _, o := range c.Outputs {
-		c.claimed, c.partial = append(c.claimed, map[string]bool{}), c.partial || o.Done
-	}
-	return c
 }
 
 // act does what a finding calls for, and returns false if the job has to stop.
 func (c *chooser) act(i int, f finding) bool {
 	file := &c.Files[i]
 	switch {
-	case f.standing == present:
-		c.record(i, ledger.Moved, f.was)
-	case f.standing == abandoned:
-		c.record(i, ledger.Skipped, f.was)
-		if id := f.redo.ID(); !slices.Contains(c.Abandoned, id) {
-			c.Abandoned = append(c.Abandoned, id)
-		}
-	case c.Adopt && c.replacements[file.Name]:
-		c.record(i, ledger.Skipped, f.was)
-	case f.standing == absent, f.standing == doubtful && c.partial && file.Original:
-		c.read(i, f)
+	case f.doubt == none && f.consumed:
+		c.skip(i, f)
+	case c.Partial && !file.Original:
+		c.Waiting[i] = true
+	case c.Partial && !f.doubt.mayDouble():
+		c.record(i, ledger.Consumed, "")
+	case f.doubt == none && !c.adoptsAll:
+		c.readIfDue(i)
 	case c.Adopt:
-		c.record(i, ledger.Adopted, f.was)
-	case c.Reread && f.standing == doubtful:
-		c.read(i, f)
-	default: // half a commit is completed first, and the next run asks about the other files
-		return c.partial && !file.Original && f.standing == doubtful
+		c.adopt(i, f)
+	case c.Reread && f.doubt != divided:
+		c.rereadFile(i)
+	default:
+		return false
 	}
 	return true
 }
 
-// read reads a file, unless it is left for a later run. After half a commit, the other outputs decide that.
-func (c *chooser) read(i int, f finding) {
+// skip records a consumed file only if the position lacks its name or its fingerprint.
+func (c *chooser) skip(i int, f finding) {
 	file := &c.Files[i]
-	if c.partial && !file.Original && !c.isInDone(file) {
-		return
+	isUnsampled := func(o Output) bool { return o.Unsampled.Has(file.Input) }
+	switch {
+	case slices.ContainsFunc(file.Evidence, func(e ledger.Evidence) bool { return !e.Same }):
+		c.record(i, ledger.Moved, f.was)
+		c.moved = append(c.moved, file.Name)
+	case slices.ContainsFunc(c.Outputs, isUnsampled):
+		c.record(i, ledger.Adopted, "")
 	}
-	if !c.partial && (c.Pinned && !file.Original || file.Deferred || !c.Limit.Takes(file.Size)) {
+}
+
+// readIfDue reads a new file, unless it is left for a later run. What a restore has undone is never left, because only
+// this run looks for it.
+func (c *chooser) readIfDue(i int) {
+	file := &c.Files[i]
+	isLate := c.Pinned && !file.Original
+	if !c.undone.has(file.Input) && (isLate || file.Deferred || !c.Limit.Takes(file.Size)) {
+		c.Waiting[i] = true
 		return
 	}
 	c.record(i, ledger.Consumed, "")
+}
+
+func (c *chooser) adopt(i int, f finding) {
+	file := &c.Files[i]
+	for _, e := range file.Evidence {
+		if e.Other != nil {
+			c.Accepted = append(c.Accepted, *e.Other)
+		}
+	}
+	switch f.doubt {
+	case otherArguments, loadedAgain:
+		c.skip(i, f)
+		return
+	case stale:
+		c.record(i, ledger.Skipped, "")
+	default:
+		c.record(i, ledger.Adopted, f.was)
+	}
+	c.adopted = append(c.adopted, file.Name)
+}
+
+// rereadFile reads a doubtful file whatever the limit is, because the flag answers the stop only once.
+func (c *chooser) rereadFile(i int) {
+	file := &c.Files[i]
+	c.record(i, ledger.Consumed, "")
+	c.reread = append(c.reread, file.Name)
 	for _, e := range file.Evidence {
 		other := e.Rival
-		if other == "" && e.Load != nil && f.standing == doubtful {
+		if other == "" && e.Load != nil {
 			other = e.Load.Job
 		}
 		if other != "" && !slices.Contains(c.Apart, other) {
 			c.Apart = append(c.Apart, other)
 		}
 	}
-	if f.standing == doubtful {
-		c.reread = append(c.reread, file.Name)
-	} else if f.was != "" {
-		c.alike = append(c.alike, file.Name+" (like "+f.was+")")
-	}
 }
 
 func (c *chooser) record(i int, use ledger.Use, was string) {
 	in := c.Files[i].Input
 	in.Use, in.Was = use, was
-	if c.Recorded[i] = in; use == ledger.Adopted {
-		c.adopted = append(c.adopted, in.Name)
-	} else if use == ledger.Moved {
-		c.moved = append(c.moved, in.Name)
-	}
+	c.Recorded[i] = in
 }
 
-// Limit limits the new files that a job reads. Zero is no limit.
-type Limit struct {
-	Files, Bytes int64
-
-	files, bytes int64
-	reached      bool // no later file is taken, even a small one
-}
-
-// Takes reports whether the job reads the next file. It always reads the first, or a large one would stop all runs.
-func (l *Limit) Takes(size int64) bool {
-	beyond := l.Files > 0 && l.files >= l.Files || l.Bytes > 0 && size > l.Bytes-l.bytes
-	if l.reached = l.reached || l.files > 0 && beyond; !l.reached {
-		l.files, l.bytes = l.files+1, l.bytes+size
+// report names the files that were not simply read.
+func (c *chooser) report() {
+	say := func(to *[]string, files []string, text string) {
+		if len(files) > 0 {
+			*to = append(*to, fmt.Sprintf(text, Names(files)))
+		}
 	}
-	return !l.reached
+	say(&c.Warnings, c.adopted, "--adopt skips %s: any of their rows that an output lacks stay missing")
+	say(&c.Warnings, c.reread, "the job rereads %s: any of their rows that an output has are written again")
+	say(&c.Notes, c.moved, "consumed files were moved or compacted, and are not read again: %s")
+	if len(c.Accepted) > 0 {
+		c.Warnings = append(c.Warnings, "--adopt skips the files that runs with other arguments have consumed, now and later")
+	}
+	for _, o := range c.Outputs {
+		if o.Continues != "" {
+			const text = "--adopt skips all files that job %s consumes for %s, now and later"
+			c.Warnings = append(c.Warnings, fmt.Sprintf(text, o.Continues, o.Name))
+		}
+	}
 }

@@ -1,8 +1,11 @@
 package newfiles
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"fletch/fault"
@@ -10,148 +13,158 @@ import (
 )
 
 // stop returns the error for some findings. A flag applies to all, so it describes one of each kind.
-func stop(findings []finding) error {
+func (c *chooser) stop(findings []finding) error {
+	byDoubt := map[doubt][]finding{}
+	for _, f := range findings {
+		byDoubt[f.doubt] = append(byDoubt[f.doubt], f)
+	}
 	var kinds []string
-	for len(findings) > 0 {
-		first := findings[0]
+	for _, d := range slices.Sorted(maps.Keys(byDoubt)) {
+		first := byDoubt[d][0]
 		var others []string
-		var redos []ledger.Run
-		for _, f := range findings {
-			if f.advice == first.advice && f.redo != nil {
-				redos = append(redos, *f.redo)
-			}
+		for _, f := range byDoubt[d][1:] {
+			others = append(others, f.file.Name)
 		}
-		findings = slices.DeleteFunc(findings[1:], func(f finding) bool {
-			if f.advice == first.advice {
-				others = append(others, f.file)
-			}
-			return f.advice == first.advice
-		})
+		why, advice := c.explain(first, readersOf(byDoubt[d]))
 		if len(others) > 0 {
-			first.why += " (likewise " + names(others, namesInErrors, 0) + ")"
+			why += " (likewise " + names(others, namesInErrors) + ")"
 		}
-		if len(redos) > 0 {
-			first.advice = advice(RedoAdvice(redos)) + ", which replaces the old rows; or " + first.advice
-		}
-		kinds = append(kinds, fmt.Sprintf("input %s %s: %s", first.file, first.why, first.advice))
+		kinds = append(kinds, fmt.Sprintf("input %s %s: %s", first.file.Name, why, advice))
 	}
 	if len(kinds) == 1 {
-		return fault.Permanentf("%s", kinds[0])
+		return fault.Stopf("%s", kinds[0])
 	}
-	return fault.Permanentf("a flag applies to all of the following, so if they need different ones, move some files away "+
+	return fault.Stopf("a flag applies to all of the following, so if they need different ones, move some files away "+
 		"for that run: %s", strings.Join(kinds, ". Also, "))
 }
 
-// checkBlind returns an error if an output can't tell which files it has.
-func (c *chooser) checkBlind() error {
-	for _, o := range c.Outputs {
-		if why := o.whyBlind(); why != "" && !o.Done && !c.Adopt && !c.Reread {
-			return fault.Permanentf("OnlyNewFiles can't tell which files are new for %s, because %s. If it has the rows of "+
-				"all present input files, run the job once with --adopt, after which they are never read, so first "+
-				"move away any unread ones; if it has none of them, run it once with --reread; "+
-				"otherwise %s",
-				o.Name, why, RebuildAdvice)
+func readersOf(findings []finding) (readers []ledger.Run) {
+	for _, f := range findings {
+		if f.evidence.Reader != nil {
+			readers = append(readers, *f.evidence.Reader)
 		}
 	}
-	return nil
+	return readers
 }
 
-// checkRestored returns an error if a restore has removed rows that the job can't write again.
-func (c *chooser) checkRestored() error {
-	for _, o := range c.Outputs {
-		isGap := func(e *ledger.Entry) bool { return slices.Contains(o.Gaps, e.ID()) }
-		missing, repairs := c.unlisted(slices.DeleteFunc(slices.Concat(o.Restored, o.Missed), isGap))
-		switch {
-		case o.Done || len(missing) == 0:
-		case !o.Extends && len(o.Restored) == 0: // it may be removed on purpose, once its rows are processed
-			const text = "%s lacks the rows of %s, which the job does not find: unless that output was removed on " +
-				"purpose, repeat the runs that have read them"
-			c.Warnings = append(c.Warnings, fmt.Sprintf(text, o.Name, Names(missing)))
-		case c.Adopt:
-			c.adopted = append(c.adopted, missing...)
-		case !c.partial && (!repairs || slices.ContainsFunc(missing, c.isListed)):
-			return fault.Permanentf("a restore of %s has removed the rows of %s, which the job does not find: put these "+
-				"files back, or repeat the runs that have read them; or run the job once with --adopt, "+
-				"which gives up their rows",
-				o.Name, names(missing, namesInErrors, 0))
-		}
-	}
-	return nil
-}
+const (
+	eitherAdvice = "if the outputs have these rows, run the job once with --adopt, after which such files " +
+		"are never read; if they are new rows, run it once with --reread"
+	// RereadingAdvice shows the declaration for a source that each run reads.
+	RereadingAdvice = "if each run is meant to read it, as with a lookup table, add engine.AllowRereading(DATASET) to the job"
+)
 
-// unlisted returns the files that some entries have consumed, and that are not listed, and whether others are.
-func (c *chooser) unlisted(entries []*ledger.Entry) (missing []string, others bool) {
-	byHead := map[string][]ledger.Input{}
-	for i := 0; i < len(c.Files) && len(entries) > 0; i++ {
-		byHead[c.Files[i].Head] = append(byHead[c.Files[i].Head], c.Files[i].Input)
-	}
-	for _, e := range slices.Backward(entries) {
-		for _, in := range e.Inputs {
-			switch {
-			case in.Use != ledger.Consumed || in.Head == "":
-			case c.byName[in.Name] != nil || slices.ContainsFunc(byHead[in.Head], in.SameContent):
-				others = true
-			default:
-				missing = append(missing, in.Name)
-			}
+// explain returns the cause of a doubt, and the ways out. readers have read the changed files.
+func (c *chooser) explain(f finding, readers []ledger.Run) (why, advice string) {
+	e := f.evidence
+	switch f.doubt {
+	case otherArguments:
+		why, advice = OtherArguments(*e.Other, c.Run)
+		return fmt.Sprintf("was consumed for %s %s", f.output, why), advice
+	case loadedAgain:
+		return fmt.Sprintf("was read by an earlier run, so %s has its rows", f.output),
+			RereadingAdvice + "; or read it with source.OnlyNewFiles(); or run the job once with --adopt, which skips " +
+				"such files; or once with --reread, which appends their rows a second time"
+	case changed:
+		return fmt.Sprintf("has changed since output %s consumed it", f.output), c.changedAdvice(readers)
+	case mixed:
+		return fmt.Sprintf("was compacted from parts of which %s may have consumed only some", f.output),
+			c.startOver() + "; or run the job once with --adopt, which loses the unread rows of such files; " +
+				"or once with --reread, which appends their other rows a second time"
+	case repeated:
+		why = fmt.Sprintf("begins with the content of %s, which %s has consumed", e.Repeats, f.output)
+		if e.Repeats == "" {
+			why = fmt.Sprintf("begins with the content of %s, which is new too", f.was)
 		}
-	}
-	slices.Sort(missing)
-	return slices.Compact(missing), others
-}
-
-// CheckLoad returns an error if a full load would append files that the job's incremental runs have consumed.
-func CheckLoad(facts Facts) error {
-	c := newChooser(facts, Request{})
-	for k, o := range c.Outputs {
-		var repeated []string
-		for i := range c.Files {
-			if f := c.judgeFor(&c.Files[i], k); f.standing != absent && !f.ofRival {
-				repeated = append(repeated, c.Files[i].Name)
-			}
+		return why, eitherAdvice + "; if it has both, deliver only the new rows; if equal files are usual, " +
+			"add engine.AllowEqualFiles(DATASET) to the job"
+	case loaded:
+		why = fmt.Sprintf("was part of the full load of %s by %v", f.output, e.Load.Run)
+		if c.Loads {
+			return why, RereadingAdvice + "; otherwise, " + eitherAdvice
 		}
-		if len(repeated) > 0 {
-			return RepeatedLoad(names(repeated, namesInErrors, 0), o.Name)
-		}
-	}
-	return nil
-}
-
-// RepeatedLoad returns the error for a full load of inputs that an output already has.
-func RepeatedLoad(inputs, output string) error {
-	return fault.Permanentf("this run reads all its input, but incremental runs have already written %s to %s: let those "+
-		"read the rest; or run this one with --reread, which appends these rows a second time", inputs, output)
-}
-
-// report names the files that were not simply read.
-func (c *chooser) report() {
-	say := func(to *[]string, files []string, more int, text string) {
-		if len(files) > 0 {
-			*to = append(*to, fmt.Sprintf(text, names(files, namesInWarnings, more)))
-		}
-	}
-	say(&c.Warnings, c.adopted, c.Unnamed, "--adopt skips %s: any of their rows that an output lacks stay missing")
-	say(&c.Warnings, c.reread, 0, "the job rereads %s: any of their rows that an output has are written again")
-	say(&c.Warnings, c.alike, 0, "the job reads %s, although a consumed file that still exists has that name and content")
-	say(&c.Notes, c.moved, 0, "consumed files were moved or compacted, and are not read again: %s")
-	for _, o := range c.Outputs {
-		if o.Continues != "" {
-			const text = "--adopt skips all files that job %s consumes for %s, now and later"
-			c.Warnings = append(c.Warnings, fmt.Sprintf(text, o.Continues, o.Name))
-		}
+		return why, eitherAdvice
+	case rival:
+		return fmt.Sprintf("is, or equals, a file that job %s has consumed for %s", e.Rival, f.output),
+			"if this is that job under another name, run it once with --adopt, after which such files are never " +
+				"read; if it makes other rows, run it once with --reread, and both keep their own positions"
+	default:
+		return fmt.Sprintf("has been consumed by %s, but not by %s", f.output, f.lacking),
+			"redo the runs that it lacks, as fletch runs list shows them; or " + c.startOver() + "; " + AdoptLagAdvice
 	}
 }
 
-// How many files a message names. The end of a long error is cut off, and has the advice.
-const namesInErrors, namesInWarnings = 3, 20
+func (c *chooser) changedAdvice(readers []ledger.Run) string {
+	advice := "restore it, with its modification time or version, and deliver any additions as a new file; or " +
+		c.startOver() + "; or run the job once with --adopt, which loses the changed rows; " +
+		"or once with --reread, which appends any unchanged rows a second time"
+	if len(readers) > 0 {
+		advice = RedoAdvice(readers) + ", which replaces the old rows; or " + advice
+	}
+	if c.Loads {
+		return RereadingAdvice + "; otherwise " + advice
+	}
+	return advice
+}
+
+// OtherArguments says how the arguments of an earlier run differ from a run's, and what the user can do about that.
+func OtherArguments(earlier ledger.Arguments, r ledger.Run) (why, advice string) {
+	why, declared := "under other arguments", `"FLAG"`
+	if changed := earlier.Changed(r); len(changed) > 0 {
+		var flags, quoted []string
+		for _, name := range changed {
+			flags = append(flags, cmp.Or(strings.TrimSuffix("--"+name, "--"), "those without a flag"))
+			quoted = append(quoted, strconv.Quote(name))
+		}
+		why += " (" + names(flags, namesInErrors) + ")"
+		declared = strings.Join(quoted, ", ")
+	}
+	return why, "if these select other rows, give each selection its own name in engine.NewJob, or " + RebuildAdvice +
+		"; if not, run the job once with --adopt, which accepts them for good; if they change with every run, add " +
+		"job.IgnoreFlags(" + declared + ") to the job"
+}
+
+const (
+	// RebuildAdvice is the way to exact rows for an incremental job when no redo leads there.
+	RebuildAdvice = "rebuild the outputs (--id NEW --rebuild)"
+	// RepeatAdvice is the same for a load.
+	RepeatAdvice = "repeat all runs with new outputs"
+	// AdoptLagAdvice is the last way out for an output that lags.
+	AdoptLagAdvice = "or remove that output from the job; or run the job once with --adopt, after which it never gets these rows"
+)
+
+func (c *chooser) startOver() string {
+	if c.Loads {
+		return RepeatAdvice
+	}
+	return RebuildAdvice
+}
+
+// RedoAdvice tells the user to redo some runs, the oldest first.
+func RedoAdvice(runs []ledger.Run) string {
+	var ids []string
+	byTime := func(a, b ledger.Run) int { return cmp.Compare(a.Submitted, b.Submitted) }
+	for _, r := range slices.SortedStableFunc(slices.Values(runs), byTime) {
+		if !slices.Contains(ids, r.ID()) {
+			ids = append(ids, r.ID())
+		}
+	}
+	if len(ids) == 1 {
+		return "redo the run " + ids[0] + " (--id " + ids[0] + " --redo)"
+	}
+	return "redo the runs " + names(ids, namedRuns) + " (--id NAME --redo)"
+}
+
+// How many files and runs a message names. The end of a long error is cut off, and has the advice.
+const namesInErrors, namesInWarnings, namedRuns = 3, 20, 10
 
 // Names lists files for a warning.
-func Names(files []string) string { return names(files, namesInWarnings, 0) }
+func Names(files []string) string { return names(files, namesInWarnings) }
 
-func names(files []string, most, more int) string {
+func names(files []string, most int) string {
 	text := strings.Join(files[:min(len(files), most)], ", ")
-	if more += max(len(files)-most, 0); more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
+	if len(files) > most {
+		text += fmt.Sprintf(" and %d more", len(files)-most)
 	}
 	return text
 }

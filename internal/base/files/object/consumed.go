@@ -10,7 +10,6 @@ import (
 	"path"
 
 	"fletch/internal/base/files/consumed"
-	"fletch/internal/base/files/glob"
 	"fletch/internal/base/files/ledger"
 	"fletch/internal/base/files/manifest"
 )
@@ -25,7 +24,7 @@ func (o *output) Consumed(ctx context.Context) (consumed.Output, error) {
 	m, version, err := o.readManifest(ctx)
 	for tries := 0; err == nil; tries++ {
 		out, failed := o.consumedAt(ctx, m)
-		if out.File != nil {
+		if out.File != nil || m.Job != "" && m.Consumed == nil {
 			return out, nil
 		}
 		// What is missing, or is there without a list, means nothing if another job has published the output meanwhile.
@@ -42,9 +41,9 @@ func (o *output) Consumed(ctx context.Context) (consumed.Output, error) {
 
 func (o *output) consumedAt(ctx context.Context, m manifest.Manifest) (out consumed.Output, err error) {
 	out.Manifest = m
-	if m.Consumed == nil {
+	if m.Job == "" {
 		out.Occupied, err = o.isOccupied(ctx)
-	} else if consumed.Check(m.Consumed) == nil { // otherwise Output.List reports it
+	} else if m.Consumed != nil && consumed.Check(m.Consumed) == nil { // otherwise Output.List reports it
 		if out.File, err = o.download(ctx, m.Consumed); errors.Is(err, ErrNotFound) {
 			err = nil
 		}
@@ -52,7 +51,7 @@ func (o *output) consumedAt(ctx context.Context, m manifest.Manifest) (out consu
 	return out, err
 }
 
-// isOccupied reports whether the output has files, other than those of a job that has not published them.
+// isOccupied reports whether the output has files of Fletch, other than those of a job that has not published them.
 func (o *output) isOccupied(ctx context.Context) (bool, error) {
 	holder, _, err := o.holder(ctx)
 	if err != nil {
@@ -66,7 +65,7 @@ func (o *output) isOccupied(ctx context.Context) (bool, error) {
 	there.jobs[holder.Job], there.jobs[later.Job] = true, true // a job without parts stages nothing
 	delete(there.jobs, "")
 	for name := range there.files {
-		if glob.Occupies(path.Base(name)) && !there.isOrphan(name, nil) {
+		if manifest.IsOwn(path.Base(name)) && !there.isOrphan(name, nil) {
 			return true, err
 		}
 	}

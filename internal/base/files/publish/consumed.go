@@ -11,7 +11,6 @@ import (
 	"slices"
 
 	"fletch/internal/base/files/consumed"
-	"fletch/internal/base/files/glob"
 	"fletch/internal/base/files/localfs"
 	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/plan"
@@ -81,9 +80,11 @@ func readConsumed(dir vfs.File) (o consumed.Output, err error) {
 		return o, err
 	}
 	d := o.Manifest.Consumed
-	if d == nil {
+	if d == nil && o.Manifest.Job != "" {
+		return o, nil
+	} else if d == nil {
 		names, err := dir.Readdirnames(-1)
-		o.Occupied = slices.ContainsFunc(names, glob.Occupies)
+		o.Occupied = slices.ContainsFunc(names, manifest.IsOwn)
 		return o, err
 	}
 	if consumed.Check(d) != nil {

@@ -1,10 +1,9 @@
-// Package decide says what a command does: go on, go on and warn, or stop before any change. It is pure. Package steps
+// Package decide says what a command does: go on, or stop before any change. It is pure. Package steps
 // gathers the facts, and acts on the decision. The rules: docs/internals/runs.md.
 package decide
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -28,22 +27,23 @@ type Facts struct {
 	Record string
 	Runs   []*runs.Run
 	Dead   []string // the holders that are gone
-	Gaps   []runs.Gap
 
 	// The outputs.
-	Ledgers map[int]*ledger.View // by sink; a job with neither a name nor a position has none
-	// Histories has their entries: see NeedsHistories.
+	Ledgers map[int]*ledger.View // by sink; a job with neither a name nor a position looks at none
+	// Histories has their entries if the job is a repair.
 	Histories map[int]*ledger.History
 	// Committed says which of the record's decided outputs a directory has, by ID.
 	Committed map[string]bool
-	// Positions has those of the tables that the job refreshes, by sink, even if it needs no ledger.
-	Positions map[int][]plan.Root
+	// KeepsState has the sinks whose commits get an entry.
+	KeepsState map[int]bool
 
 	// The inputs.
 	Sources  []Source    // those with one value as their position
 	Declared []string    // their names, also of those that lead to no sink
 	Roots    []plan.Root // of the sources of new files
-	Listing  *Listing    // nil in the first call of Decide
+	// Reloaded names the tables and connectors of a load, unless the job allows rereading them.
+	Reloaded []string
+	Listing  *Listing // nil in the first call of Decide
 }
 
 // Source is a table or a connector's source with a position.
@@ -56,14 +56,22 @@ type Source struct {
 
 // Listing is what the job's sources have now.
 type Listing struct {
-	New newfiles.Facts
-	// Loaded has the inputs of the sources without a position, and Late those that have appeared since the run's first
-	// try.
-	Loaded, Late []ledger.Input
-	// Originals is what is left of the first try's files, in a retry.
+	Tracked newfiles.Facts
+	// Loaded has the inputs of the other sources without a position. It is incomplete if Unlisted.
+	Loaded   []ledger.Input
+	Unlisted bool
+	// In a retry, Originals is what is left of the first try's files, and Late has the names of those that have appeared
+	// since and that no later run would read.
 	Originals runs.Files
-	// Present takes the place of New, Late and Originals if the job is a repair.
+	Late      []string
+	// Present takes the place of Originals and Late if the job is a repair.
 	Present repair.Listing
+}
+
+// Tracks reports whether a run compares its input with a sink's position, and adds it there.
+func Tracks(g *plan.Graph, sink *plan.Node) bool {
+	isNamedAppend := g.Exclusive() && sink.Appends() && g.Run.ID != ""
+	return sink.StoresState() && (g.OnlyNew() || isNamedAppend)
 }
 
 // Action is what a job does for an output.
@@ -95,11 +103,6 @@ type Decision struct {
 	// AdoptsLostRows says that --adopt applies to rows that a table no longer has, because it has not settled a position.
 	AdoptsLostRows bool
 	Files          newfiles.Result
-	// Gaps has the gaps of the outputs that the job computes, by sink.
-	Gaps map[int][]*runs.Gap
-	// Skips has those whose input the outputs' positions have passed after the commit, by sink.
-	Skips map[int]ledger.Skips
-
 	// Of a repair:
 	Target *repair.Target
 	Choice repair.Choice
@@ -117,25 +120,17 @@ func (d *Decision) Sinks(g *plan.Graph, a Action) []*plan.Node {
 func Decide(facts Facts) (Decision, error) {
 	d := &decider{facts: facts, graph: facts.Graph, spec: facts.Graph.Run, sinks: runs.Sinks(facts.Graph)}
 	d.Actions, d.Updates, d.Ranges = map[int]Action{}, map[int]*plan.Update{}, map[int]Range{}
-	d.Gaps, d.Skips = map[int][]*runs.Gap{}, map[int]ledger.Skips{}
-	rules := []func() error{d.chooseRun, d.checkLedgers, d.warnOfLostRepairs, d.chooseRanges, d.chooseFiles, d.nameGaps}
+	rules := []func() error{d.chooseRun, d.checkLedgers, d.chooseRanges, d.chooseFiles}
 	if d.graph.Repair() != "" {
-		rules = []func() error{d.chooseRepair, d.chooseRepairRanges, d.chooseRepairFiles, d.nameGaps}
+		rules = []func() error{d.chooseRepair, d.chooseRepairRanges, d.chooseRepairFiles}
 	}
 	for _, rule := range rules {
 		if err := rule(); err != nil {
-			return d.Decision, stopError{d.withWayOut(err)}
+			return d.Decision, d.withWayOut(err)
 		}
 	}
 	return d.Decision, nil
 }
-
-type stopError struct{ error }
-
-func (e stopError) Unwrap() error { return e.error }
-
-// IsStop reports whether an error is an answer of Decide, rather than a failure to gather its facts.
-func IsStop(err error) bool { return errors.As(err, new(stopError)) }
 
 // decider holds the state of one call of Decide.
 type decider struct {
@@ -160,6 +155,18 @@ func (d *decider) ledgerOf(n *plan.Node) *ledger.View {
 
 func (d *decider) warn(format string, args ...any) {
 	d.Warnings = append(d.Warnings, fmt.Sprintf(format, args...))
+}
+
+func (d *decider) note(format string, args ...any) {
+	d.Notes = append(d.Notes, fmt.Sprintf(format, args...))
+}
+
+// startOver is the way to exact rows when no redo leads there.
+func (d *decider) startOver() string {
+	if d.graph.OnlyNew() {
+		return newfiles.RebuildAdvice
+	}
+	return newfiles.RepeatAdvice
 }
 
 // Age says for people how old the data of a run is that was submitted at a time.

@@ -42,21 +42,29 @@ func (d *decider) pass(other *runs.Run) error {
 	sameCommand := other.Args == d.graph.Args
 	switch {
 	case d.graph.Repair() == plan.Rebuild && other.Repair != "": // a rebuild is the way out of a redo that can't finish
-		d.abandonRepair(other)
+		d.giveUpAll(other)
 		return nil
 	case d.graph.OnlyNew() || d.spec.ID != "" && (other.Name != "" || !sameCommand):
 		return errUnfinished
 	case sameCommand && other.Name != "":
-		return fault.Permanentf("%v has not finished its commit: repeat its command, with --id", other)
+		return fault.Stopf("%v has not finished its commit: repeat its command, with --id", other)
 	case sameCommand:
 		return d.startAgain(other)
 	case other.Name == "" && d.spec.Resume:
-		return fault.Permanentf("the run of %s has not finished its commit, but the job's arguments have changed since: "+
+		return fault.Stopf("the run of %s has not finished its commit, but the job's arguments have changed since: "+
 			"undo that change to resume it", d.age(other))
 	case other.Has(runs.Refused, runs.Lost): // it would hold up runs that don't depend on it
 		return nil
 	}
 	return errUnfinished
+}
+
+func (d *decider) giveUpAll(other *runs.Run) {
+	for _, o := range other.Outputs {
+		if n := d.sinks[o.Key]; n != nil && o.Pending() {
+			d.giveUp(n, o)
+		}
+	}
 }
 
 // startAgain gives up a run without a name, whose command is repeated without --resume.
@@ -70,7 +78,7 @@ func (d *decider) startAgain(other *runs.Run) error {
 			added = n.Appends() && (o.State == runs.Published || o.State == runs.Committing)
 		}
 		if added {
-			return fault.Permanentf("the run of %s has not finished, but has already added its records to %s, or may have: "+
+			return fault.Stopf("the run of %s has not finished, but has already added its records to %s, or may have: "+
 				"finish it with --resume, and no --id; give future runs a name (--id), "+
 				"so that repeating the command is enough",
 				d.age(other), n.Sink.Path)
@@ -103,7 +111,7 @@ func (d *decider) checkDestinations() error {
 		if r == d.own && d.graph.Repair() != "" {
 			continue
 		}
-		// Another command may write a namesake in another database. But if the address is an argument, a retry looks
+		// Another command may write a table of that name in another database. But if the address is an argument, a retry looks
 		// the same.
 		mayBeOwn := r.Args == d.graph.Args || r.Name == d.spec.ID && (r.Name != "" || d.spec.Resume)
 		for _, o := range r.Outputs {
@@ -112,11 +120,11 @@ func (d *decider) checkDestinations() error {
 			}
 			for _, n := range d.graph.Sinks() {
 				if o.HasDestination(n) {
-					return fault.Permanentf(changed, r, "the number of outputs named", n.Sink.Path, abandonAdvice(r))
+					return fault.Stopf(changed, r, "the number of outputs named", n.Sink.Path, abandonAdvice(r))
 				} else if r.Args == d.graph.Args && o.HasPath(n) { // another name would not help
-					return fault.Permanentf(changed, r, "the address of", n.Sink.Path, movedAdvice(r))
+					return fault.Stopf(changed, r, "the address of", n.Sink.Path, movedAdvice(r))
 				} else if mayBeOwn && o.HasPath(n) {
-					return fault.Permanentf(changed+"; if this is another destination, give this run another name (--id)",
+					return fault.Stopf(changed+"; if this is another destination, give this run another name (--id)",
 						r, "the address of", n.Sink.Path, movedAdvice(r))
 				}
 			}
@@ -131,9 +139,9 @@ func (d *decider) withWayOut(err error) error {
 	switch {
 	case !d.spec.Finishes || !d.Admitted || d.own == nil || errors.As(err, new(*plan.ResumeError)):
 	case d.spec.Redo || d.spec.Rebuild:
-		return fault.Permanentf("%v has lost what it had staged for %s, and is in the way of this repair: %s, and redo it afterwards",
+		return fault.Stopf("%v has lost what it had staged for %s, and is in the way of this repair: %s, and redo it afterwards",
 			d.own, Paths(d.having(Compute)), abandonAdvice(d.own))
-	case d.facts.Listing != nil:
+	case !errors.Is(err, errUnfinished) && d.computes() && d.Pinned != nil:
 		return fmt.Errorf("%w. If %v can't be finished, %s", err, d.own, abandonAdvice(d.own))
 	}
 	return err

@@ -3,8 +3,6 @@ package decide
 import (
 	"slices"
 
-	"fletch/fault"
-	"fletch/internal/base/files/newfiles"
 	"fletch/internal/base/plan"
 	"fletch/internal/driver/commit/runs"
 )
@@ -43,7 +41,7 @@ func (d *decider) chooseActions() error {
 func (d *decider) hasRun(n *plan.Node, o runs.Output) bool {
 	v := d.ledgerOf(n)
 	switch {
-	case d.label != "" && slices.Contains(v.Runs, d.label):
+	case v.HasLabel(d.label):
 		return true
 	case o.State == runs.Begun:
 		return d.own != nil && d.own.IsDecided() && d.isRepeatedIn(n)
@@ -98,7 +96,7 @@ func (d *decider) mustGiveUp(n *plan.Node, o runs.Output) bool {
 		return true
 	case v == nil:
 	case o.State == runs.Committing && (v.Lost || d.label == "" && v.ForgetsCommits()): // it may have moved the position
-	case d.graph.OnlyNew() && v.Outdates(o.Consumes, o.Update):
+	case Tracks(d.graph, n) && v.Outdates(o.Consumes, o.Update):
 		return true
 	}
 	// A connector without state can't settle a doubt if it refuses, and a cluster can't tell lost files from a missing
@@ -134,85 +132,21 @@ func (d *decider) prepareUpdates() {
 		if d.Run.Args != d.graph.Args { // the run's own command may still have rows to add
 			u.Run = ""
 		}
+		if n.Replaces() && n.Sink.CopyOf == "" {
+			u.Replaces = true
+		}
 		if n.Replaces() && d.label != "" {
-			u.Replaces, u.Supersedes = n.Sink.CopyOf == "", d.failedBefore(key)
+			u.Supersedes = d.failedBefore(key)
 			d.Follows[key] = append([]string{d.ledgerOf(n).Replacer}, u.Supersedes...)
 		}
 		if u.Repeats { // the record does not show the place of an old run, and its first command must stay done
 			u.Supersedes = d.Target.FormerLabels(d.label)
 		}
-		// A directory always stores the ID of a recorded commit, so that it can be asked.
-		stores := d.facts.Ledgers[n.ID] != nil || n.Sink.CopyOf != "" || n.WritesFiles() && d.facts.Record != ""
-		if stores && d.Actions[n.ID] == Compute {
+		if d.facts.KeepsState[n.ID] && d.Actions[n.ID] == Compute {
 			d.Updates[n.ID] = u
 		}
 	}
 	if sinks := d.graph.Sinks(); d.label != "" && d.replacesAll() && len(d.Updates) == len(sinks) {
 		d.Supersedes = d.Updates[sinks[0].ID].Supersedes
 	}
-}
-
-// checkLedgers deals with what other programs have done to the outputs that the job writes.
-func (d *decider) checkLedgers() error {
-	incremental := d.graph.OnlyNew()
-	for _, n := range d.graph.Sinks() {
-		v, path := d.ledgerOf(n), n.Sink.Path
-		if d.Actions[n.ID] == Skip || n.Replaces() {
-			continue
-		}
-		switch computed := d.Actions[n.ID] == Compute; {
-		case v.Ahead && incremental && computed && !d.graph.Adopt:
-			return fault.Permanentf("a restore of %s has removed rows whose inputs it has not recorded: undo the restore; or "+
-				"%s; or run the job once with --adopt, after which these rows stay missing",
-				path, newfiles.RebuildAdvice)
-		case v.Lost && v.Number == 0 && !incremental && n.Appends() && computed && !d.spec.Reread:
-			return fault.Permanentf("%s has lost the names of its runs: if it does not have the rows of %v yet, run the job once "+
-				"with --reread", path, d.Run)
-		case v.Ahead && incremental:
-			d.warn("--adopt skips the rows that a restore of %s has removed", path)
-		case len(v.Restored) > 0:
-			d.warnOfRestore(n)
-		case v.Truncated:
-			d.warn("%s is empty, although earlier runs have written rows there: they are not written again", path)
-		case v.Replaced && incremental:
-			d.warn("%s was replaced since the last run, and keeps its position: if it is from an older backup, "+
-				"restore the state from that too, or the rows since then stay missing", path)
-		case v.Foreign && incremental && n.Appends() && !d.graph.Adopt:
-			d.warn("%s has rows of unknown origin, and no position: if they are from the job's input, it now gets "+
-				"them a second time", path)
-		}
-		if d.Retries && !incremental && n.Connector != nil && !n.Appends() && v.Submitted > d.Run.Submitted {
-			d.warnOfLateUpsert(n)
-		}
-	}
-	return nil
-}
-
-func (d *decider) warnOfRestore(n *plan.Node) {
-	var names []string
-	for _, e := range slices.Backward(d.ledgerOf(n).Restored) {
-		reopensGap := e.Repair == plan.Redo && d.ledgerOf(n).Skips.Has(e.ID())
-		if len(e.Redoes) > 0 || e.Repair == plan.Rebuild || reopensGap {
-			d.warn("a restore of %s has undone the %s of %v: repeat that, unless the earlier rows are wanted",
-				n.Sink.Path, e.Repair, e.Run)
-		} else {
-			names = append(names, e.String())
-		}
-	}
-	if len(names) == 0 {
-		return
-	}
-	effect := "repeat their commands to write the rows again"
-	if d.graph.OnlyNew() {
-		effect = "their inputs count as new"
-	}
-	d.warn("a restore of %s has undone %s: %s", n.Sink.Path, newfiles.Names(slices.Compact(names)), effect)
-}
-
-func (d *decider) warnOfLateUpsert(n *plan.Node) {
-	effect := "this one may overwrite its values"
-	if n.WritesTable() {
-		effect = "the partitions that it has replaced stay as they are"
-	}
-	d.warn("a later run has written %s since %v began: %s", n.Sink.Path, d.Run, effect)
 }

@@ -31,7 +31,7 @@ func (d *decider) chooseRanges() error {
 	d.AdoptsLostRows = d.graph.Adopt
 	for i, s := range d.facts.Sources {
 		if k := slices.IndexFunc(d.facts.Sources, func(o Source) bool { return o.Name == s.Name }); k < i {
-			return fault.Permanentf("%v and %v both read what is new in %s, and would share a position: read it once, and use the "+
+			return fault.Stopf("%v and %v both read what is new in %s, and would share a position: read it once, and use the "+
 				"dataset twice", d.facts.Sources[k].Node, s.Node, s.Name)
 		}
 		r, err := d.agree(s)
@@ -46,9 +46,6 @@ func (d *decider) chooseRanges() error {
 			r.To, r.Pinned = r.From, known
 		}
 		d.Ranges[s.ID] = r
-	}
-	for _, n := range d.having(Compute) {
-		d.warnOfEarlierRefreshes(n)
 	}
 	return nil
 }
@@ -69,15 +66,16 @@ func (d *decider) agree(s Source) (Range, error) {
 		}
 		stored := d.ledgerOf(n).Positions[key]
 		adoptsLoad = adoptsLoad || stored != "" && stored != at
-		at = d.afterGaps(n, s, at)
+		if err := d.checkArguments(n, s, at); err != nil {
+			return r, err
+		}
 		if first != nil && at != r.From && (!adopt || adoptsLoad) {
-			advice := "redo the runs that an output lacks, as fletch runs list shows them; " +
-				"or run the job for each output alone, with a new run name or none"
+			advice := "redo the runs that an output lacks, as fletch runs list shows them; or " + newfiles.RebuildAdvice
 			if !adopt {
 				advice += "; or run it once with --adopt, which continues at the position of the first output that " +
 					"has one, so that the others lose or repeat the rows in between"
 			}
-			return r, fault.Permanentf("%v: %s has read %s up to %.100q, but %s up to %.100q: %s",
+			return r, fault.Stopf("%v: %s has read %s up to %.100q, but %s up to %.100q: %s",
 				s.Node, first.Sink.Path, s.Name, r.From, n.Sink.Path, at, advice)
 		}
 		if first == nil || r.From == "" {
@@ -93,6 +91,21 @@ func (d *decider) agree(s Source) (Range, error) {
 		}
 	}
 	return r, nil
+}
+
+// checkArguments stops the job before it skips rows that a run with other arguments has read.
+func (d *decider) checkArguments(n *plan.Node, s Source, at string) error {
+	v := d.ledgerOf(n)
+	switch {
+	case at == "" || d.Partial || v.Since == 0 || v.Equivalence.Includes(v.Arguments):
+		return nil
+	case d.graph.Adopt:
+		d.warn("--adopt skips the rows of %s that runs with other arguments have read for %s", s.Name, n.Sink.Path)
+		v.Equivalence.Accept(v.Arguments)
+		return nil
+	}
+	why, advice := newfiles.OtherArguments(v.Arguments, d.facts.Command)
+	return fault.Stopf("%v: %s was read for %s %s: %s", s.Node, s.Name, n.Sink.Path, why, advice)
 }
 
 // positionIn returns the name and the value of a source's position in an output.
@@ -113,7 +126,7 @@ func (d *decider) positionIn(n *plan.Node, s Source) (key, at string, err error)
 	case d.graph.Adopt:
 		return key, upTo, nil
 	}
-	return "", "", fault.Permanentf("%v: %s has %s, run the job once with --adopt, after which they are never read; if it has "+
+	return "", "", fault.Stopf("%v: %s has %s, run the job once with --adopt, after which they are never read; if it has "+
 		"none of them, run it once with --reread; otherwise %s", s.Node, n.Sink.Path, why, newfiles.RebuildAdvice)
 }
 
@@ -136,10 +149,10 @@ func (d *decider) keyIn(v *ledger.View, s Source) (string, error) {
 	case separate || d.spec.Reread:
 		return d.ownKey(s.Name), nil
 	case several:
-		return "", fault.Permanentf("%v: %s has the positions of several other jobs for %s: if this is one of them, give it its "+
+		return "", fault.Stopf("%v: %s has the positions of several other jobs for %s: if this is one of them, give it its "+
 			"former name; if it makes other rows, run it once with --reread", s.Node, v.Name, s.Name)
 	}
-	return "", fault.Permanentf("%v: %s has the position of job %s for %s: if this is that job under another name, run it once "+
+	return "", fault.Stopf("%v: %s has the position of job %s for %s: if this is that job under another name, run it once "+
 		"with --adopt, after which the rows up to there are never read; if it makes other rows, run it once with "+
 		"--reread, and both keep their own positions", s.Node, v.Name, owner, s.Name)
 }
@@ -174,7 +187,7 @@ func (d *decider) formerNames(n *plan.Node) (keys []string) {
 func (d *decider) rename(n *plan.Node, s Source, former []string) (string, error) {
 	v, job := d.ledgerOf(n), d.graph.Job
 	if !d.graph.Adopt {
-		return "", fault.Permanentf("%v: %s has a position for %s, which the job no longer reads, and none for %s: if the source "+
+		return "", fault.Stopf("%v: %s has a position for %s, which the job no longer reads, and none for %s: if the source "+
 			"was renamed or has moved, run the job once with --adopt, after which its rows up to that position are "+
 			"never read; if it is another source, run it once with --reread", s.Node, n.Sink.Path, former[0], s.Name)
 	}
@@ -185,7 +198,7 @@ func (d *decider) rename(n *plan.Node, s Source, former []string) (string, error
 	was := append(same, former...)[0]
 	isAlsoNew := func(name string) bool { return name != s.Name && v.Positions[name]+v.Positions[d.ownKey(name)] == "" }
 	if len(same) != 1 && slices.ContainsFunc(d.facts.Declared, isAlsoNew) {
-		return "", fault.Permanentf("%v: it is unclear which source has been %s: rename or add one source at a time", s.Node, was)
+		return "", fault.Stopf("%v: it is unclear which source has been %s: rename or add one source at a time", s.Node, was)
 	}
 	shared := slices.ContainsFunc(v.Roots, func(r plan.Root) bool {
 		return r.Path == plan.ConnectorRoot+was && r.Job != job
@@ -203,7 +216,7 @@ func (d *decider) whyLoaded(n *plan.Node, s Source, known bool) (why, upTo strin
 	for _, e := range v.Loads {
 		i := slices.IndexFunc(e.Inputs, func(in ledger.Input) bool { return in.Name == s.Name })
 		// A backfill of old partitions reads the latest snapshot too.
-		if i >= 0 && n.Appends() && (!known || e.Number > v.Advanced && !e.ReplacesPartitions()) {
+		if i >= 0 && n.Appends() && (!known || e.Number > v.Since && !e.ReplacesPartitions()) {
 			version := e.Inputs[i].Version // a connector has none
 			why = fmt.Sprintf("a full load of %s by %v: if it has the rows up to %s", s.Name, e.Run, cmp.Or(version, "now"))
 			return why, cmp.Or(version, s.Latest)
@@ -218,10 +231,10 @@ func (d *decider) whyLoaded(n *plan.Node, s Source, known bool) (why, upTo strin
 	switch dir := d.formerFiles(v, s); {
 	case v.Lost:
 		why = "lost its state"
+	case v.Unrecorded && n.Appends():
+		why = "records"
 	case !s.ReadsTable():
 		return "", ""
-	case len(v.Roots) == 0 && (v.Untracked || len(v.Parts) > 0) && n.Appends():
-		why = "records"
 	case dir != "":
 		why = "consumed the files in " + dir
 	default:
@@ -232,6 +245,11 @@ func (d *decider) whyLoaded(n *plan.Node, s Source, known bool) (why, upTo strin
 
 // formerFiles returns a directory whose consumed files may have become the rows of a table, if any.
 func (d *decider) formerFiles(v *ledger.View, s Source) string {
+	for _, in := range v.LoadedFiles() {
+		if strings.HasPrefix(in.Name, s.Name+"/") {
+			return s.Name
+		}
+	}
 	for _, root := range slices.Backward(v.Roots) {
 		ofFiles := !strings.HasPrefix(root.Path, plan.ConnectorRoot)
 		dropped := root.Job == d.graph.Job && ofFiles && !slices.Contains(d.facts.Roots, root)
@@ -240,17 +258,4 @@ func (d *decider) formerFiles(v *ledger.View, s Source) string {
 		}
 	}
 	return ""
-}
-
-// checkLoadedSources returns an error if a full load would append what the job has read from a table or a connector.
-func (d *decider) checkLoadedSources(loaded []ledger.Input) error {
-	for _, n := range d.having(Compute) {
-		v := d.ledgerOf(n)
-		for i := 0; n.Appends() && v.HasPositions() && i < len(loaded); i++ {
-			if name := loaded[i].Name; ownerOf(v, name) == d.graph.Job || v.Positions[d.ownKey(name)] != "" {
-				return newfiles.RepeatedLoad(name, v.Name)
-			}
-		}
-	}
-	return nil
 }

@@ -44,7 +44,7 @@ func (d *decider) chooseRepair() (err error) {
 		return err
 	}
 	d.Seen = runs.Decisions(g, d.facts.Runs, d.Try)
-	return d.findGaps()
+	return nil
 }
 
 func (d *decider) repairRequest() repair.Request {
@@ -57,7 +57,7 @@ func (d *decider) repairRequest() repair.Request {
 			History: d.facts.Histories[n.ID],
 		})
 	}
-	r.Recorded = d.own != nil || slices.ContainsFunc(d.facts.Gaps, func(g runs.Gap) bool { return g.ID() == d.spec.ID })
+	r.Recorded = d.own != nil
 	return r
 }
 
@@ -73,7 +73,7 @@ func (d *decider) supersedeTries() error {
 		case o.State == runs.Begun, n == nil && !o.Pending():
 			continue
 		case n == nil:
-			return fault.Permanentf("%v has staged records for an output that this job lacks: first repeat its command, or %s",
+			return fault.Stopf("%v has staged records for an output that this job lacks: first repeat its command, or %s",
 				d.own, abandonAdvice(d.own))
 		case d.hasCommit(n, o) || d.Actions[n.ID] == Skip:
 			d.Found = append(d.Found, o.ID)
@@ -112,7 +112,7 @@ func (d *decider) finishRepair() error {
 	for _, n := range d.graph.CommitOrder() {
 		o := d.own.Output(runs.Key(d.graph, n))
 		if o.Pending() && (d.mustGiveUp(n, o) || o.State == runs.Refused && !d.hasCommit(n, o)) {
-			return fault.Permanentf("the %s of %v has not written %s: repeat it (--id %s --%[1]s), or %[5]s",
+			return fault.Stopf("the %s of %v has not written %s: repeat it (--id %s --%[1]s), or %[5]s",
 				d.own.Repair, d.own, n.Sink.Path, d.own.ID(), abandonAdvice(d.own))
 		}
 	}
@@ -122,7 +122,8 @@ func (d *decider) finishRepair() error {
 
 // completeRepair commits what a repair has staged. The run's name in an output says nothing about that.
 func (d *decider) completeRepair() {
-	d.Run, d.Retries, d.Partial, d.Fills = d.own.Identity, true, true, d.own.Fills
+	d.Run = d.own.Identity
+	d.Retries, d.Partial = true, true
 	for _, n := range d.graph.CommitOrder() {
 		o := d.own.Output(runs.Key(d.graph, n))
 		if !o.Pending() || o.State != runs.Committing && d.hasCommit(n, o) {
@@ -177,12 +178,19 @@ func (d *decider) chooseRepairFiles() (err error) {
 		return nil
 	case !d.computes():
 		return d.checkStagedRepair(l)
-	case !d.graph.OnlyNew() && d.checkLoadedSources(l.Loaded) != nil:
+	case slices.ContainsFunc(d.having(Compute), d.followsReloaded):
 		return d.Target.Refuse("later runs have read the rest of its source, and this job would read all of it")
 	}
 	d.Choice, err = d.Target.Choose(l.Present)
 	d.Warnings, d.Notes = append(d.Warnings, d.Target.Warnings...), append(d.Notes, d.Target.Notes...)
 	return err
+}
+
+// followsReloaded reports whether a sink has the job's position in a source that a load reads in full.
+func (d *decider) followsReloaded(n *plan.Node) bool {
+	return n.Appends() && slices.ContainsFunc(d.facts.Reloaded, func(name string) bool {
+		return d.hasPosition(d.ledgerOf(n), name)
+	})
 }
 
 // checkStagedRepair has a repair computed again after its commit, if its inputs may have changed since.
@@ -194,9 +202,9 @@ func (d *decider) checkStagedRepair(l *Listing) error {
 	}
 	differs := func(in ledger.Input) bool {
 		version, known := staged[in.Name]
-		return version != in.Version && (known || d.spec.Rebuild || in.Use == ledger.Loaded)
+		return version != in.Version && (known || d.spec.Rebuild || in.Use == ledger.Loaded || !d.graph.OnlyNew())
 	}
-	listed := slices.Concat(l.Present.Followed, l.Loaded)
+	listed := slices.Concat(l.Present.Tracked, l.Loaded)
 	changed := slices.ContainsFunc(listed, differs)
 	for _, in := range listed {
 		delete(staged, in.Name)

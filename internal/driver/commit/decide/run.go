@@ -18,7 +18,7 @@ var errUnfinished = fault.WithClass(fault.Permanent, &plan.UnfinishedError{})
 func (d *decider) chooseRun() error {
 	defer d.prepareUpdates()
 	if d.facts.Record == "" {
-		return d.findGaps()
+		return nil
 	}
 	if err := d.identify(); err != nil {
 		return err
@@ -26,7 +26,7 @@ func (d *decider) chooseRun() error {
 	if d.own != nil && d.own.Repair != "" && d.own.PendingIn(d.sinks) {
 		return d.finishRepair()
 	}
-	if err := cmp.Or(d.chooseActions(), d.passOthers(), d.findGaps(), d.checkName()); err != nil {
+	if err := cmp.Or(d.chooseActions(), d.passOthers(), d.checkName()); err != nil {
 		return err
 	}
 	d.Seen, d.Admitted = runs.Decisions(d.graph, d.facts.Runs, d.Try), true
@@ -82,76 +82,51 @@ func (d *decider) find(matches func(*runs.Run) bool) *runs.Run {
 }
 
 func (d *decider) otherArguments() error {
-	return fault.Permanentf("run %s had other arguments: repeat the command as it was; if this one has other rows to write, give "+
+	return fault.Stopf("run %s had other arguments: repeat the command as it was; if this one has other rows to write, give "+
 		"this run another name (--id)", d.spec.ID)
 }
 
 // checkName returns an error if the outputs have the run's name from another command, or have it only in part.
 func (d *decider) checkName() error {
 	computed, skipped := d.having(Compute), d.having(Skip)
-	isUnused := func(n *plan.Node) bool { return len(d.ledgerOf(n).Namesakes) == 0 }
+	isUnused := func(n *plan.Node) bool { return len(d.ledgerOf(n).SameName) == 0 }
 	lacksRows := func(n *plan.Node) bool { return isUnused(n) || !d.graph.OnlyNew() && !d.isRepeatedIn(n) }
 	switch {
 	case len(computed) == 0 || d.Partial || d.spec.Finishes:
 		return nil
 	case d.own != nil && d.own.Repair == plan.Rebuild:
-		return fault.Permanentf("%v is a rebuild that has failed: add --rebuild to repeat it, or %s", d.own, abandonAdvice(d.own))
+		return fault.Stopf("%v is a rebuild that has failed: add --rebuild to repeat it, or %s", d.own, abandonAdvice(d.own))
 	case len(skipped) == 0 && !slices.ContainsFunc(computed, isUnused):
 		return d.otherArguments()
-	case len(skipped) > 0 && !slices.ContainsFunc(computed, lacksRows): // the user has followed the advice below
+	case len(skipped) > 0 && !slices.ContainsFunc(computed, lacksRows): // other commands have written the rest
 		for _, n := range computed {
 			d.Actions[n.ID] = Skip
 		}
 		return nil
-	case len(skipped) > 0 && d.graph.OnlyNew():
-		return fault.Permanentf("%v has published %s but not %s, and has no record %s: if an earlier try had another "+
-			"--checkpoints, name that; otherwise repeat this run with only these outputs: %[3]s",
-			d.Run, Paths(skipped), Paths(computed), d.facts.Record)
 	}
-	if err := d.checkRepeated(d.isRepeatedIn); err != nil {
-		return err
-	}
-	for _, n := range computed {
-		for _, other := range d.ledgerOf(n).Namesakes {
-			if n.Appends() && !d.graph.OnlyNew() && (other.Sources == "" || other.Sources == d.facts.Command.Sources) {
-				d.warn("%s has a run named %s with other arguments and outputs, so it may get the same rows again",
-					n.Sink.Path, d.spec.ID)
-				break
-			}
-		}
-	}
-	return nil
+	return d.checkRepeated()
 }
 
 // checkRepeated returns an error if the job would compute an output that has the run from another command.
-func (d *decider) checkRepeated(hasRun func(*plan.Node) bool) error {
+func (d *decider) checkRepeated() error {
 	computed := d.having(Compute)
-	i := slices.IndexFunc(computed, hasRun)
+	i := slices.IndexFunc(computed, d.isRepeatedIn)
 	if i < 0 {
 		return nil
 	}
-	lacking := slices.DeleteFunc(slices.Clone(computed), hasRun)
+	lacking := slices.DeleteFunc(slices.Clone(computed), d.isRepeatedIn)
 	if len(lacking) == 0 {
 		return d.otherArguments()
 	}
-	return fault.Permanentf("run %s had other arguments, and %s already has its rows: repeat this run with only these outputs: %s",
+	return fault.Stopf("run %s had other arguments, and %s already has its rows: add --redo to write them to %s too",
 		d.spec.ID, computed[i].Sink.Path, Paths(lacking))
-}
-
-// checkMovedLoad is checkRepeated for a full load whose input has moved, which only its listing shows.
-func (d *decider) checkMovedLoad(loaded []ledger.Input) error {
-	return d.checkRepeated(func(n *plan.Node) bool {
-		return n.Appends() && slices.ContainsFunc(d.ledgerOf(n).Namesakes, func(e ledger.Entry) bool {
-			return ledger.Nested(e.Outputs, d.facts.Command.Outputs) && e.HasOnlyRead(loaded)
-		})
-	})
 }
 
 // isRepeatedIn reports whether an output has the rows of the run from a command with other arguments.
 func (d *decider) isRepeatedIn(n *plan.Node) bool {
 	keepsRows := n.Appends() || n.WritesFiles() && !n.Replaces()
 	return keepsRows && !d.graph.OnlyNew() && !d.spec.Finishes &&
-		slices.ContainsFunc(d.ledgerOf(n).Namesakes, func(e ledger.Entry) bool { return d.facts.Command.Repeats(e.Run) })
+		slices.ContainsFunc(d.ledgerOf(n).SameName, func(e ledger.Entry) bool { return d.facts.Command.Repeats(e.Run) })
 }
 
 // continueRun gives a retry the time and the files of the first try.
@@ -161,15 +136,9 @@ func (d *decider) continueRun() error {
 		return nil
 	}
 	if d.spec.Finishes && d.computes() {
-		advice := ""
-		if g.OnlyNew() {
-			advice = "; if that is impossible, run this one once with --recompute, which leaves out " +
-				"the rows that it does not find"
-		}
-		otherArgs := own.Args != g.Args && (advice == "" || !d.spec.Recompute)
-		if otherArgs || slices.ContainsFunc(g.Nodes, func(n plan.Node) bool { return n.ReadsStdin() }) {
-			return fault.Permanentf("%v, of %s, has lost what it had staged, and only its own command has the arguments and the "+
-				"input to compute that again: repeat it first%s; or %s", own, d.age(own), advice, abandonAdvice(own))
+		if own.Args != g.Args || slices.ContainsFunc(g.Nodes, func(n plan.Node) bool { return n.ReadsStdin() }) {
+			return fault.Stopf("%v, of %s, has lost what it had staged, and only its own command has the arguments and the "+
+				"input to compute that again: repeat it first; or %s", own, d.age(own), abandonAdvice(own))
 		}
 	}
 	ofAnotherCommand := d.spec.Finishes && (own.Name == "" || own.Name != d.spec.ID || own.Args != g.Args)
@@ -182,7 +151,7 @@ func (d *decider) continueRun() error {
 	if own.Name != "" || d.Partial {
 		d.Pinned = own.Files
 	}
-	return d.unpinRefresh()
+	return nil
 }
 
 // describe says what earlier tries have left to do. It warns of a retry, because its data is as old as the run.
@@ -192,8 +161,7 @@ func (d *decider) describe() {
 	case len(d.Staged) > 0 && !d.computes():
 		d.warn("this job completes the commit of %v, whose data is from %s", d.Run, d.age(d.own))
 	case d.Partial && d.computes():
-		d.warn("this job computes %s again for %v, whose data is from %s: if the code or a source has changed since, "+
-			"the published outputs keep other records", Paths(d.having(Compute)), d.Run, d.age(d.own))
+		d.warn("this job computes %s again for %v, whose data is from %s", Paths(d.having(Compute)), d.Run, d.age(d.own))
 	case d.Retries && !d.own.Unlisted && (d.computes() || d.Run.Name == ""):
 		d.warn("this job resumes %v, whose data is from %s", d.Run, d.age(d.own))
 	}
@@ -203,7 +171,7 @@ func (d *decider) describe() {
 			why += ", or a later run has replaced its outputs"
 		}
 		if !d.spec.Finishes {
-			d.Notes = append(d.Notes, fmt.Sprintf("%v %s: nothing is written", d.Run, why))
+			d.note("%v %s: nothing is written", d.Run, why)
 		}
 		if d.own != nil && d.own.Repair != "" && !d.own.IsDecided() {
 			d.Notes = append(d.Notes, fmt.Sprintf("its last %s has failed: add --%[1]s to repeat that", d.own.Repair))

@@ -32,7 +32,7 @@ func (c *chooser) chooseConsumed() error {
 			}
 		}
 	}
-	for i, in := range c.Followed {
+	for i, in := range c.Tracked {
 		for k := 0; aliases[in.Name] != nil && k < len(c.Outputs); k++ {
 			o := c.Outputs[k]
 			if err := c.checkUnread(o, append(aliases[in.Name], in), c.Known[o.ID][i]); err != nil {
@@ -60,7 +60,7 @@ func (c *chooser) replacements(o *Output, r *ledger.Reading) []string {
 			return c.newParts(o, u, e)
 		}
 	}
-	if !c.isLoaded(r) {
+	if !c.needsNoFile(r) {
 		c.gone = append(c.gone, r)
 	}
 	return nil

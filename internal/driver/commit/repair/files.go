@@ -1,32 +1,34 @@
 package repair
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
+	"fletch/fault"
 	"fletch/internal/base/files/ledger"
+	"fletch/internal/base/files/newfiles"
 	"fletch/internal/base/plan"
 	"fletch/internal/base/text/units"
 )
 
 // Listing is all that a job's sources have now.
 type Listing struct {
-	// Followed has the files of the sources of new files. Known says which of their names an output has consumed, and
-	// Damage why it can't say that. Both are by sink.
-	Followed []ledger.Input
-	Known    map[int][]bool
-	Damage   map[int]error
-	Roots    []plan.Root
-	// Loaded has the files of each other source, and Tables all tables and connectors. Only tables have versions.
-	Loaded [][]ledger.Input
-	Tables []ledger.Input
+	// Tracked has the files of the tracked sources. Known says which of their names an output has consumed, and Damage
+	// why it can't say that. Both are by sink.
+	Tracked []ledger.Input
+	Known   map[int][]bool
+	Damage  map[int]error
+	Roots   []plan.Root
+	// Loaded has the inputs of the other sources, including all tables and connectors.
+	Loaded []ledger.Input
 	// Upstreams has the outputs that Target.Inputs may have been parts of.
 	Upstreams []*ledger.Upstream
 }
 
 // PartsOf returns the names of the listed files that are in another job's output.
 func (l *Listing) PartsOf(u *ledger.Upstream) (names []string) {
-	for _, in := range slices.Concat(l.Followed, slices.Concat(l.Loaded...)) {
+	for _, in := range slices.Concat(l.Tracked, l.Loaded) {
 		if u.Contains(in.Name) {
 			names = append(names, in.Name)
 		}
@@ -36,10 +38,8 @@ func (l *Listing) PartsOf(u *ledger.Upstream) (names []string) {
 
 // Choice is what a repair reads of its listing.
 type Choice struct {
-	// Recorded has the Use and the Was of the files that its entries record, by name.
+	// Recorded has the tracked files that it reads or adopts, by name. Only their Use and Was are set.
 	Recorded map[string]ledger.Input
-	// Omitted has the names of the loaded files that it leaves out.
-	Omitted map[string]bool
 }
 
 // Inputs returns the names that the files behind the replaced rows have had.
@@ -62,12 +62,11 @@ type chooser struct {
 	Choice
 	readings map[*Output]*ledger.Readings
 
-	// listed has the files among which the run's inputs are sought, by name. loaded has all other inputs.
+	// listed has the files among which the run's inputs are sought, by name. loaded has Listing.Loaded.
 	listed   map[string]ledger.Input
 	loaded   map[string]bool
 	byStamp  map[stamp][]string
-	byStem   map[string]string // by directory and stem
-	covered  map[string]bool   // by directory: see hasSuccessor
+	covered  map[string]bool // by directory: see hasSuccessor
 	replaced map[replacement]bool
 
 	gone    []*ledger.Reading
@@ -104,27 +103,26 @@ func (t *Target) newChooser(l Listing) *chooser {
 	c := &chooser{
 		Target:   t,
 		Listing:  l,
-		Recorded: map[string]ledger.Input{}, Omitted: map[string]bool{},
+		Recorded: map[string]ledger.Input{},
 		readings: map[*Output]*ledger.Readings{},
 		listed:   map[string]ledger.Input{},
 		loaded:   map[string]bool{},
 		byStamp:  map[stamp][]string{},
-		byStem:   map[string]string{},
 		covered:  map[string]bool{},
 		replaced: map[replacement]bool{},
 	}
 	for _, o := range t.Outputs {
 		c.readings[o] = o.History.Readings(t.Command.Job)
 	}
-	sought, others := l.Followed, slices.Concat(l.Loaded...)
+	sought := l.Tracked
 	if !t.Graph.OnlyNew() {
-		sought, others = others, nil
+		sought = slices.Concat(l.Tracked, l.Loaded)
 	}
 	for _, in := range sought {
-		c.listed[in.Name], c.byStamp[stampOf(in)] = in, append(c.byStamp[stampOf(in)], in.Name)
-		c.byStem[stemOf(in)] = in.Name
+		c.listed[in.Name] = in
+		c.byStamp[stampOf(in)] = append(c.byStamp[stampOf(in)], in.Name)
 	}
-	for _, in := range slices.Concat(others, l.Tables) {
+	for _, in := range l.Loaded {
 		c.loaded[in.Name] = true
 	}
 	return c
@@ -143,7 +141,7 @@ func (c *chooser) ownReadings(o *Output) (own []*ledger.Reading) {
 	}
 	e := c.origins[0]
 	for _, in := range e.Inputs {
-		if in.Use == ledger.Consumed || e.Kind == ledger.Full {
+		if in.Use == ledger.Consumed || e.IsUntracked() {
 			own = append(own, &ledger.Reading{Input: in, Entry: e, Names: []ledger.Input{in}})
 		}
 	}
@@ -159,4 +157,27 @@ const namedFiles = 5
 
 func some(names []string) string {
 	return units.List(slices.Compact(slices.Sorted(slices.Values(names))), namedFiles)
+}
+
+// CheckNew stops a repair that would read a file for the first time although it repeats another one. files has the
+// evidence about the chosen files. A rebuild keeps no rows, so only the files that it reads count.
+func (t *Target) CheckNew(files []newfiles.File, chosen Choice) error {
+	for _, f := range files {
+		in := chosen.Recorded[f.Name]
+		if f.MayRepeat || in.Use != ledger.Consumed || in.Was != "" {
+			continue
+		}
+		original := f.Repeats
+		for _, e := range f.Evidence {
+			original = cmp.Or(original, e.Repeats)
+		}
+		_, isRead := chosen.Recorded[original]
+		isLate := original != "" && !t.Graph.OnlyNew() && !t.Graph.Adopt
+		if original != f.Name && (isRead && t.rebuilds() || isLate) {
+			return fault.Stopf("input %s begins with the content of %s, so the %s may double its rows: move it out of "+
+				"the job's input; if equal files are usual, add engine.AllowEqualFiles(DATASET) to the job",
+				f.Name, original, t.Graph.Repair())
+		}
+	}
+	return nil
 }

@@ -12,14 +12,11 @@ import (
 
 // stamp is what a file keeps when it is moved.
 type stamp struct {
-	stem, version string
-	size          int64
+	version string
+	size    int64
 }
 
-func stampOf(in ledger.Input) stamp { return stamp{in.Stem(), in.Version, in.Size} }
-
-// stemOf returns what a file keeps when it is compressed.
-func stemOf(in ledger.Input) string { return path.Dir(in.Name) + "/" + in.Stem() }
+func stampOf(in ledger.Input) stamp { return stamp{in.Version, in.Size} }
 
 // locate returns the present name of a file, or nothing. Of several copies, it returns the same one for all outputs.
 func (c *chooser) locate(r *ledger.Reading) (string, error) {
@@ -37,7 +34,7 @@ func (c *chooser) locate(r *ledger.Reading) (string, error) {
 	case len(names) == 0:
 		return "", nil
 	case changed && len(names) > 1:
-		return "", fault.Permanentf("%s and %s are versions of one input, so nothing has changed: move the outdated one out of the "+
+		return "", fault.Stopf("%s and %s are versions of one input, so nothing has changed: move the outdated one out of the "+
 			"job's input", names[0], names[1])
 	case changed:
 		c.changed = append(c.changed, names[0])
@@ -50,14 +47,16 @@ func (c *chooser) isChosen(name string) bool {
 	return chosen
 }
 
-// findMoved returns the name of a file that was moved or compressed since the last run, if any.
+// findMoved returns the name of a file that was moved since the last run, if any. If the run took no fingerprint, the
+// base name takes its place.
 func (c *chooser) findMoved(r *ledger.Reading) []string {
 	for _, was := range r.Names {
-		for _, name := range append([]string{c.byStem[stemOf(was)]}, c.byStamp[stampOf(was)]...) {
+		for _, name := range c.byStamp[stampOf(was)] {
 			isUnknown := func(o *Output) bool { return len(c.readings[o].ByName[name]) == 0 }
 			isAlias := func(in ledger.Input) bool { return in.Name == name }
-			isNew := name != "" && slices.ContainsFunc(c.Outputs, isUnknown) && !slices.ContainsFunc(r.Names, isAlias)
-			if isNew && !ledger.OfOtherDates(name, was.Name) {
+			isNew := slices.ContainsFunc(c.Outputs, isUnknown) && !slices.ContainsFunc(r.Names, isAlias)
+			hasBase := was.Head == "" && was.OnDisk() && path.Base(name) == path.Base(was.Name)
+			if isNew && (hasBase || c.listed[name].IsMoveOf(was)) {
 				return []string{name}
 			}
 		}
@@ -65,8 +64,11 @@ func (c *chooser) findMoved(r *ledger.Reading) []string {
 	return nil
 }
 
-// isLoaded reports whether an input of a full load is now a table, or a lookup table of an incremental job.
-func (c *chooser) isLoaded(r *ledger.Reading) bool { return r.Use == ledger.Loaded && c.loaded[r.Name] }
+// needsNoFile reports whether an input that is not among the sought files was empty, or is now a table or a lookup table.
+func (c *chooser) needsNoFile(r *ledger.Reading) bool {
+	isEmptyFile := r.Size == 0 && r.Use == ledger.Consumed
+	return isEmptyFile || r.Use == ledger.Loaded && c.loaded[r.Name]
+}
 
 // hasSuccessor reports whether a vanished file was a part of an output, and the job lists the parts that stand for it.
 func (c *chooser) hasSuccessor(r *ledger.Reading) bool {

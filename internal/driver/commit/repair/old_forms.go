@@ -10,20 +10,6 @@ import (
 	"fletch/internal/base/plan"
 )
 
-// predatesLedger reports whether an output has the rows of named runs without entries, as version 1.9 writes them.
-func predatesLedger(o *Output) bool {
-	recorded := map[string]bool{}
-	for _, e := range o.History.Entries {
-		if recorded[e.Label()] = true; e.Replaces {
-			return false
-		}
-		for _, label := range e.Supersedes {
-			recorded[label] = true
-		}
-	}
-	return slices.ContainsFunc(o.View.Runs, func(label string) bool { return !recorded[label] })
-}
-
 // unrecordedWriter returns another job that has written to an output with version 1.9, unless it has read the
 // same input.
 func unrecordedWriter(o *Output, job string) string {

@@ -48,7 +48,7 @@ func (t *Target) Range(source string, keys map[int]string) (Range, error) {
 	return r, nil
 }
 
-// skips reports whether an entry has moved a position past a range without reading it, as after an abandoned run.
+// skips reports whether an entry has moved a position past a range without reading it, as after --adopt.
 func skips(e *ledger.Entry, key string, gap plan.Advance) bool {
 	read, known := e.Range(gap.Source)
 	return known && slices.ContainsFunc(e.Advances, func(a plan.Advance) bool {

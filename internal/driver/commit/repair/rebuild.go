@@ -22,43 +22,21 @@ func (t *Target) findAll() error {
 			}
 		}
 		if t.hasUnknownInputs(o) {
-			t.warn("%v has rows whose inputs are unknown: the rebuild keeps only what it makes of the present input", o)
-		} else if part := unrecordedPart(o); part != "" {
-			why := fmt.Sprintf("%v has rows of a run with neither a name nor a position, as in %s", o, part)
+			why := fmt.Sprintf("%v has rows whose inputs are unknown, and the job makes only those of the present input", o)
 			if err := t.Loses(why, NewOutputs); err != nil {
 				return err
 			}
 		}
-		t.note("the rebuild replaces all rows of %v, from %s and any other writers",
+		t.note("the rebuild replaces all rows of %v, from %s",
 			o, units.Plural(len(o.History.Present()), "recorded run"))
 	}
 	return nil
 }
 
+// hasUnknownInputs reports whether an output has rows of jobs that the rebuild can't check against the present input.
 func (t *Target) hasUnknownInputs(o *Output) bool {
-	isOfUnknownRun := func(r *ledger.Reading) bool { return isAdopted(r.Input) && len(ledger.OutputsOf(r.Name)) == 0 }
-	return o.View.Lost || o.View.Foreign || o.isUntracked() || o.History.Incomplete || o.History.Unnamed > 0 ||
-		predatesLedger(o) ||
-		slices.ContainsFunc(o.History.Readings(t.Command.Job).All, isOfUnknownRun)
-}
-
-// unrecordedPart returns a part of a directory that was appended without an entry, if any. It passes over the parts
-// before the first recorded one, which predatesLedger accounts for.
-func unrecordedPart(o *Output) string {
-	recorded := map[string]bool{}
-	for _, e := range o.History.Entries {
-		for _, f := range e.Files {
-			recorded[f.Name] = true
-		}
-	}
-	followsEntry := false
-	for _, p := range o.View.Parts {
-		if followsEntry && !recorded[p.Name] && p.Rows > 0 {
-			return p.Name
-		}
-		followsEntry = followsEntry || recorded[p.Name]
-	}
-	return ""
+	isUnlisted := func(e *ledger.Entry) bool { return e.Unlisted && e.IsUntracked() && e.Rows > 0 }
+	return o.View.Lost || o.View.Unrecorded || o.History.Incomplete || slices.ContainsFunc(o.History.Present(), isUnlisted)
 }
 
 func isRebuild(e *ledger.Entry) bool { return e.Repair == plan.Rebuild }
@@ -66,7 +44,7 @@ func isRebuild(e *ledger.Entry) bool { return e.Repair == plan.Rebuild }
 func (t *Target) checkNewName(o *Output) error {
 	named := filter(o.History.Entries, t.isOfRun)
 	if (len(named) > 0 || t.hasLabel(o)) && !slices.ContainsFunc(named, isRebuild) {
-		return fault.Permanentf("%v already has a run %s: give the rebuild a new name (--id), or replace only that run with --redo",
+		return fault.Stopf("%v already has a run %s: give the rebuild a new name (--id), or replace only that run with --redo",
 			o, t.Command.Name)
 	}
 	return nil
@@ -77,7 +55,7 @@ func (t *Target) otherWriter(o *Output) string {
 	h, job := o.History, t.Command.Job
 	adopted := map[*ledger.Entry]bool{}
 	for _, r := range h.Readings(job).All {
-		adopted[r.Entry] = adopted[r.Entry] || r.Use == ledger.Loaded && slices.ContainsFunc(r.Names, isAdopted)
+		adopted[r.Entry] = adopted[r.Entry] || r.Entry.IsUntracked() && slices.ContainsFunc(r.Names, isAdopted)
 	}
 	moved := map[string]bool{} // the positions in tables and connectors that the job has moved since
 	for _, e := range slices.Backward(h.Present()) {
@@ -102,7 +80,7 @@ func (c *chooser) chooseAll() error {
 			switch {
 			case err != nil:
 				return err
-			case name == "" && r.Use != ledger.Skipped && !c.isLoaded(r) && !c.hasSuccessor(r):
+			case name == "" && r.Use != ledger.Skipped && !c.needsNoFile(r) && !c.hasSuccessor(r):
 				c.gone = append(c.gone, r)
 			case name != "" && copies[name] == "":
 				c.Recorded[name] = ledger.Input{}
@@ -120,7 +98,7 @@ func (c *chooser) chooseAll() error {
 			}
 		}
 	}
-	for _, in := range c.Followed {
+	for _, in := range c.Tracked {
 		if original := copies[in.Name]; original != "" && original != in.Name {
 			c.Recorded[in.Name] = ledger.Input{Use: ledger.Adopted, Was: original}
 		} else {
@@ -134,7 +112,7 @@ func (c *chooser) chooseAll() error {
 func (c *chooser) countUnnamed(o *Output) (n int64) {
 	readings := c.readings[o]
 	for i, known := range c.Known[o.ID] {
-		if known && len(readings.ByName[c.Followed[i].Name]) == 0 {
+		if known && len(readings.ByName[c.Tracked[i].Name]) == 0 {
 			n++
 		}
 	}

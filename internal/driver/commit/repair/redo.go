@@ -5,6 +5,7 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/base/files/ledger"
+	"fletch/internal/base/files/newfiles"
 	"fletch/internal/base/plan"
 	"fletch/internal/base/text/units"
 )
@@ -58,7 +59,7 @@ func (t *Target) findIn(o *Output) error {
 	o.Redone = filter(named, t.mayBeMeant)
 	several := slices.ContainsFunc(o.Redone, func(e *ledger.Entry) bool { return e.Args != o.Redone[0].Args })
 	if several || len(o.Redone) == 0 && len(named) > 0 {
-		return fault.Permanentf("it is unclear which run %s of %v is meant: give the job the arguments that this run had",
+		return fault.Stopf("it is unclear which run %s of %v is meant: give the job the arguments that this run had",
 			t.Command.Name, o)
 	}
 	return nil
@@ -94,7 +95,7 @@ func (t *Target) findUndone() error {
 
 // hasLabel reports whether an output knows the run's name, with any arguments.
 func (t *Target) hasLabel(o *Output) bool {
-	return slices.Contains(o.View.Runs, t.Command.Label()) || len(o.View.Namesakes) > 0
+	return o.View.HasLabel(t.Command.Label()) || len(o.View.SameName) > 0
 }
 
 // whyUnknown says why an output may have rows of the run that no entry names.
@@ -116,7 +117,7 @@ func (t *Target) checkOrigins() error {
 	for _, e := range t.origins {
 		switch t.Submitted = min(t.Submitted, e.Submitted); {
 		case e.Unlisted:
-			return t.Refuse("it had too many inputs for a cluster to record them")
+			return t.Refuse("it had too many inputs to record them")
 		case e.Rewrites || e.Kind == ledger.Copy:
 			return t.Refuse("it has overwritten its own input")
 		case e.Kind == ledger.Incremental && !t.Graph.OnlyNew():
@@ -128,14 +129,23 @@ func (t *Target) checkOrigins() error {
 		t.warn("run %s also had an output that this job lacks: unless that has only moved, it keeps the old rows",
 			t.Command.Name)
 	}
-	if t.hasOtherArguments() {
-		t.warn("run %s had other arguments: the redo uses the present ones", t.Command.Name)
-	}
-	return nil
+	return t.checkArguments()
 }
 
-func (t *Target) hasOtherArguments() bool {
-	return !slices.ContainsFunc(t.origins, func(e *ledger.Entry) bool { return e.Args == t.Command.Args })
+// checkArguments stops a redo whose arguments may select other rows than those of its run.
+func (t *Target) checkArguments() error {
+	earlier := t.origins[0].Arguments()
+	includes := func(o *Output) bool { return o.View.Equivalence.Includes(earlier) }
+	switch {
+	case slices.ContainsFunc(t.Outputs, includes):
+		return nil
+	case t.Graph.Adopt:
+		t.warn("run %s had other arguments: the redo uses the present ones", t.Command.Name)
+		return nil
+	}
+	why, _ := newfiles.OtherArguments(earlier, t.Command)
+	return fault.Stopf("run %s has written its rows %s: give the job those of that run; or add --adopt, which "+
+		"replaces the rows with what the present ones select", t.Command.Name, why)
 }
 
 // spare leaves an output alone if the job replaces it each time, and a later run has done so.
@@ -153,7 +163,7 @@ func (t *Target) isLaterReplacer(e *ledger.Entry) bool {
 }
 
 func (t *Target) check(o *Output) error {
-	if t.Graph.OnlyNew() && (o.View.Lost || o.View.Ahead || o.isUntracked() && o.Appends()) {
+	if t.Graph.OnlyNew() && (o.View.Lost || o.View.Ahead || o.View.Recreated || o.View.Unrecorded && o.Appends()) {
 		return t.Refuse("%v does not know all inputs of its rows", o)
 	}
 	var rows int64
@@ -203,11 +213,11 @@ func (t *Target) checkLacking(o *Output) error {
 	}
 	// The redo replaces even a directory that the job only creates, so a mistaken path must not cost its rows.
 	wasOutput := func(e *ledger.Entry) bool { return slices.Contains(e.Outputs, o.Key) }
-	if o.Replaces() && (o.View.Job != "" || o.isUntracked()) && !slices.ContainsFunc(t.origins, wasOutput) {
-		return fault.Permanentf("%v exists, and was no output of run %s: correct the job's arguments, or remove it",
+	if o.Replaces() && (o.View.Job != "" || o.View.Unrecorded) && !slices.ContainsFunc(t.origins, wasOutput) {
+		return fault.Stopf("%v exists, and was no output of run %s: correct the job's arguments, or remove it",
 			o, t.Command.Name)
 	}
-	if (o.View.Foreign || o.isUntracked()) && o.Appends() {
+	if o.View.Unrecorded && o.Appends() {
 		return t.Refuse("%v has rows of unknown origin, which may be those of the run", o)
 	}
 	return nil
@@ -237,5 +247,7 @@ func (t *Target) describe(o *Output) {
 func (t *Target) Removal(o *Output) *plan.Removal {
 	e := ledger.Entry{Run: t.Command, Repair: t.Graph.Repair(), Redoes: t.Commits(o.ID)}
 	e.Submitted = t.Submitted
-	return o.History.Removal(&e)
+	r := o.History.Removal(&e)
+	r.ErasesOthers = t.Graph.Adopt
+	return r
 }

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"fletch/fault"
 	"fletch/internal/base/files/ledger"
@@ -20,7 +19,7 @@ type Request struct {
 	Graph   *plan.Graph
 	Command ledger.Run
 	Outputs []*Output
-	// Recorded says that the record has the run as unfinished or abandoned.
+	// Recorded says that the record has the run as unfinished.
 	Recorded bool
 }
 
@@ -36,13 +35,6 @@ type Output struct {
 }
 
 func (o *Output) String() string { return o.Sink.Path }
-
-// isUntracked reports whether the output has rows of unknown inputs. One with positions only in tables and connectors
-// needs no list of consumed files.
-func (o *Output) isUntracked() bool {
-	isOfFiles := func(r plan.Root) bool { return !strings.HasPrefix(r.Path, plan.ConnectorRoot) }
-	return o.View.Untracked && (len(o.View.Roots) == 0 || slices.ContainsFunc(o.View.Roots, isOfFiles))
-}
 
 // Target is what a repair replaces.
 type Target struct {
@@ -115,7 +107,7 @@ func (t *Target) Loses(why, remedy string) error {
 		t.warn("--adopt gives up rows, which only a rebuild can bring back: %s", why)
 		return nil
 	}
-	return fault.Permanentf("the %s would lose rows, so nothing has changed: %s: %s; or add --adopt, which gives up those rows",
+	return fault.Stopf("the %s would lose rows, so nothing has changed: %s: %s; or add --adopt, which gives up those rows",
 		t.Graph.Repair(), why, remedy)
 }
 
@@ -124,16 +116,16 @@ const NewOutputs = "write the present input to new outputs"
 
 // Refusal adds to the reason why a job's repair can't be exact what the user can do instead.
 func Refusal(g *plan.Graph, why error) error {
-	advice := "repeat all runs with new outputs"
+	advice := newfiles.RepeatAdvice
 	switch {
 	case g.Repair() == plan.Rebuild:
-		return refusal{fault.Permanentf("the outputs can't be rebuilt, so nothing has changed: %w. Otherwise, %s", why, NewOutputs)}
+		return refusal{fault.Stopf("the outputs can't be rebuilt, so nothing has changed: %w. Otherwise, %s", why, NewOutputs)}
 	case g.OnlyNew():
 		advice = newfiles.RebuildAdvice
 	case !slices.ContainsFunc(g.Sinks(), (*plan.Node).Appends):
 		advice = "run the job under a new name"
 	}
-	return refusal{fault.Permanentf("run %s can't be redone exactly, so nothing has changed: %w. To compute all rows again, %s",
+	return refusal{fault.Stopf("run %s can't be redone exactly, so nothing has changed: %w. To compute all rows again, %s",
 		g.Run.ID, why, advice)}
 }
 

@@ -26,20 +26,19 @@ func (s Snapshot) Seize(ctx context.Context, seen *Run, process string) error {
 		if run == nil || !reflect.DeepEqual(run.Outputs, seen.Outputs) {
 			return ErrOutdated
 		}
-		run.Holder = &holder{Job: s.Job, Lease: lease.New(s.Graph.Run.Lease, process), Turns: true}
+		run.Holder = &holder{Job: s.Job, Lease: lease.New(s.Graph.Run.Lease, process), Exclusive: true}
 		return nil
 	})
 }
 
-// Abandon gives up the commits of the run that the job holds, and records its gaps. The caller then calls Release. What
+// Abandon gives up the commits of the run that the job holds. The caller then calls Release. What
 // is still staged is removed by the next job that has that output.
-func (r Record) Abandon(ctx context.Context, gaps []Gap) error {
-	return r.hold(ctx, func(c *content, mine *Run) {
+func (r Record) Abandon(ctx context.Context) error {
+	return r.hold(ctx, func(_ *content, mine *Run) {
 		for i, o := range mine.Outputs {
 			mine.Outputs[i] = o.bare(Begun)
 		}
-		mine.Stays, mine.Repair, mine.Fills = false, "", nil
-		c.addGaps(gaps)
+		mine.Stays, mine.Repair = false, ""
 	})
 }
 

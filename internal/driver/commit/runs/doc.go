@@ -9,7 +9,7 @@
 //  3. All outputs of a try are durable and decided before the first one is committed. An output is marked as committing before its commit.
 //  4. What is staged for a decided output is removed only once that is marked as published, or has certainly not been committed and is given up.
 //     So a sink can always be asked about a commit that is in doubt, by repeating it.
-//  5. A run that takes turns is claimed only while no other such run has a holder, and while the decided outputs are as its listing has seen them.
+//  5. An exclusive run is claimed only while no other such run has a holder, and while the decided outputs are as its listing has seen them.
 //
 // A late call of Claim may restore a run that has ended. That has nothing decided, so the next job removes it when its lease has expired.
 package runs

@@ -182,10 +182,3 @@ func (f Files) Rebased(source *plan.Node, now Files) bool {
 	was := f[sourceKey(source)].Base
 	return source.Source.OnlyNew && was != "" && was != now[sourceKey(source)].Base
 }
-
-// Ranges returns what the sources without files read.
-func (f Files) Ranges() Files {
-	ranges := maps.Clone(f)
-	maps.DeleteFunc(ranges, func(_ string, l listed) bool { return l.From == l.To })
-	return ranges
-}

@@ -61,22 +61,21 @@ func (r Record) Note(ctx context.Context, t Try) error {
 
 func (r Record) claim(c *content, t Try, files Files, own []Output, process string) error {
 	if mistaken := c.find(func(run *Run) bool { return t.Corrects != nil && run.Identity == *t.Corrects }); mistaken != nil {
-		c.absorbNamesakes(mistaken, t)
+		c.absorbTries(mistaken, t)
 		mistaken.Identity = t.Run
 	}
 	mine := c.find(func(run *Run) bool { return run.Identity == t.Run })
 	if err := CheckIdle(r.Graph, c.Runs, t.Dead, mine); err != nil {
 		return err
 	}
-	namesake := c.find(func(run *Run) bool { return run.Name != "" && run.Name == t.Run.Name && run.Args == t.Run.Args })
-	if Decisions(r.Graph, c.Runs, t) != t.Seen || namesake != nil && namesake != mine {
+	sameCommand := c.find(func(run *Run) bool { return run.Name != "" && run.Name == t.Run.Name && run.Args == t.Run.Args })
+	if Decisions(r.Graph, c.Runs, t) != t.Seen || sameCommand != nil && sameCommand != mine {
 		return ErrOutdated
 	}
 	for _, run := range c.Runs {
 		run.Stays = run.Stays && !run.IsCompletedFor(r.Graph)
 		run.apply(t)
 	}
-	c.addGaps(t.Opens)
 	if mine == nil {
 		mine = c.add(t.Run, r.Graph)
 	}
@@ -84,21 +83,21 @@ func (r Record) claim(c *content, t Try, files Files, own []Output, process stri
 		mine.Files, mine.Inputs = files, nil
 	}
 	if r.Graph.Repair() != "" || !mine.IsPending() {
-		mine.Repair, mine.Fills = r.Graph.Repair(), t.Fills
+		mine.Repair = r.Graph.Repair()
 	}
 	if mine.Unlisted = false; mine.Follows == nil {
 		mine.Follows = t.Follows
 	}
 	mine.Stays = len(t.Overtaken) > 0 || r.Graph.Run.Finishes && mine.Name == "" && !r.Graph.OnlyNew()
-	mine.Holder = &holder{Job: r.Job, Lease: lease.New(r.Graph.Run.Lease, process), Turns: r.Graph.Exclusive()}
+	mine.Holder = &holder{Job: r.Job, Lease: lease.New(r.Graph.Run.Lease, process), Exclusive: r.Graph.Exclusive()}
 	mine.Outputs = slices.DeleteFunc(mine.Outputs, func(o Output) bool { return slices.ContainsFunc(own, func(n Output) bool { return n.ID == o.ID }) })
 	mine.Outputs, mine.Stranded = append(mine.Outputs, own...), false
 	c.strand(r.Graph)
 	return nil
 }
 
-// absorbNamesakes merges into a run the failed tries that already have the name and the arguments that it gets.
-func (c *content) absorbNamesakes(run *Run, t Try) {
+// absorbTries merges into a run the failed tries that already have the name and the arguments that it gets.
+func (c *content) absorbTries(run *Run, t Try) {
 	c.Runs = slices.DeleteFunc(c.Runs, func(other *Run) bool {
 		idle := other.Holder == nil || slices.Contains(t.Dead, other.Holder.Job)
 		if other == run || other.Name != t.Run.Name || other.Args != t.Run.Args || !idle || other.IsDecided() {

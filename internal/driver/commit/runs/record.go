@@ -31,7 +31,6 @@ type Record struct {
 type content struct {
 	Format int    `json:"format"`
 	Runs   []*Run `json:"runs"` // in the order of their first tries
-	Gaps   []Gap  `json:"gaps,omitempty"`
 }
 
 func hash(text string) string {
@@ -40,11 +39,10 @@ func hash(text string) string {
 }
 
 const (
-	format = 1
-	// repairFormat is that of a record with a repair. A reader of format 1 would commit its rows without removing the
-	// old ones.
-	repairFormat = 2
-	maxBytes     = dirstore.MaxBytes
+	// format is the only one that is written. The earlier ones are read alike, but their readers would drop parts of the
+	// staged entries.
+	format   = 3
+	maxBytes = dirstore.MaxBytes
 	// maxRuns is how many runs without a holder or a decision the record keeps.
 	maxRuns = 100
 	// maxSwaps is how often a change is tried while others change the record.
@@ -75,11 +73,8 @@ func parse(text []byte) (c content, err error) {
 	if err := json.Unmarshal(text, &c); err != nil {
 		return c, err
 	}
-	if c.Format < format || c.Format > repairFormat {
-		return c, fmt.Errorf("it has format %d, and this version of Fletch knows only up to %d", c.Format, repairFormat)
-	}
-	if slices.ContainsFunc(c.Gaps, func(g Gap) bool { return g.Output.ID != "" && !validID().MatchString(g.Output.ID) }) {
-		return c, errors.New("it has an ID that no job has written")
+	if c.Format < 1 || c.Format > format {
+		return c, fmt.Errorf("it has format %d, and this version of Fletch knows only up to %d", c.Format, format)
 	}
 	for _, r := range c.Runs {
 		if r == nil || r.Holder != nil && !validID().MatchString(r.Holder.Job) || slices.ContainsFunc(r.Outputs, func(o Output) bool {
@@ -91,15 +86,13 @@ func parse(text []byte) (c content, err error) {
 	return c, nil
 }
 
-func (c *content) isEmpty() bool { return len(c.Runs)+len(c.Gaps) == 0 }
+func (c *content) isEmpty() bool { return len(c.Runs) == 0 }
 
 func (c *content) encode() ([]byte, error) {
 	if c.isEmpty() {
 		return nil, nil
 	}
-	if c.Format = format; c.find((*Run).IsRepairing) != nil {
-		c.Format = repairFormat
-	}
+	c.Format = format
 	return json.Marshal(c)
 }
 
@@ -107,7 +100,7 @@ func (r Record) load(ctx context.Context) (c content, text []byte, err error) {
 	if text, err = r.Store.Load(ctx, r.key()); err != nil {
 		return c, nil, fmt.Errorf("read the record of the job's runs: %w", err)
 	}
-	if c, err = parse(text); c.Format > repairFormat {
+	if c, err = parse(text); c.Format > format {
 		return c, nil, fault.Permanentf("the record %v %w: build the job with a later release of Fletch: %w",
 			r, ErrDamaged, err)
 	} else if err != nil {
@@ -127,7 +120,6 @@ func (r Record) update(ctx context.Context, change func(*content) error) error {
 		}
 		var next []byte
 		if err == nil {
-			c.closeGaps()
 			next, err = c.encode()
 		}
 		switch {

@@ -56,8 +56,6 @@ type Run struct {
 	Stranded bool `json:"stranded,omitempty"`
 	// Repair says that its latest try was one, so outputs that have the run's name may still lack that try's rows.
 	Repair plan.Repair `json:"repair,omitempty"`
-	// Fills has the keys of the gaps that its commits close.
-	Fills []string `json:"fills,omitempty"`
 }
 
 // Has reports whether a run has an output in one of the states.
@@ -92,7 +90,7 @@ func (r *Run) IsNamedBy(g *plan.Graph) bool {
 }
 
 // Named returns the run that a job repairs or abandons, or nil. Its arguments and outputs may have changed since, and
-// each failed try with other ones has left a namesake. So a run with an unfinished commit comes first.
+// each failed try with other ones has left a run of that name. So a run with an unfinished commit comes first.
 func Named(g *plan.Graph, all []*Run) *Run {
 	isWritten := func(key string) bool { return Output{Key: key}.SinkIn(g) != nil }
 	var same, others []*Run
@@ -149,9 +147,9 @@ func (r *Run) Output(key string) Output {
 
 // holder is the try that runs, or has died.
 type holder struct {
-	Job   string      `json:"job"`
-	Lease lease.Lease `json:"lease"` // its renewals have a key of their own, because the record may be large
-	Turns bool        `json:"turns,omitempty"`
+	Job       string      `json:"job"`
+	Lease     lease.Lease `json:"lease"` // its renewals have a key of their own, because the record may be large
+	Exclusive bool        `json:"turns,omitempty"`
 }
 
 // Output is what one try has begun in one output.
@@ -210,8 +208,8 @@ func (o Output) Totals(sink int) plan.StagedTotals {
 
 // Key identifies a sink in all tries: its destination, and its place among the sinks with that destination.
 func Key(g *plan.Graph, sink *plan.Node) string {
-	namesakes := slices.DeleteFunc(g.Sinks(), func(n *plan.Node) bool { return n.Destination() != sink.Destination() })
-	return fmt.Sprintf("%s%d/%d", destinationKey(sink), slices.IndexFunc(namesakes, func(n *plan.Node) bool { return n.ID == sink.ID })+1, len(namesakes))
+	sharing := slices.DeleteFunc(g.Sinks(), func(n *plan.Node) bool { return n.Destination() != sink.Destination() })
+	return fmt.Sprintf("%s%d/%d", destinationKey(sink), slices.IndexFunc(sharing, func(n *plan.Node) bool { return n.ID == sink.ID })+1, len(sharing))
 }
 
 // destinationKey returns the beginning of a sink's key, which itself begins with the hash of its path.
@@ -221,13 +219,25 @@ func destinationKey(sink *plan.Node) string {
 
 func pathKey(sink *plan.Node) string { return hash(fileref.WithoutSingleWriter(sink.Sink.Path)) }
 
-// HasDestination reports whether the output is where a sink writes, whatever its place among its namesakes is.
+// HasDestination reports whether the output is where a sink writes, whatever its place among the sinks with that destination is.
 func (o Output) HasDestination(sink *plan.Node) bool {
 	return strings.HasPrefix(o.Key, destinationKey(sink))
 }
 
 // HasPath reports whether it has the path or name of a sink, whatever its address is.
 func (o Output) HasPath(sink *plan.Node) bool { return strings.HasPrefix(o.Key, pathKey(sink)) }
+
+// SinkIn returns the sink of a job that writes the output, perhaps at a new address, or nil.
+func (o Output) SinkIn(g *plan.Graph) *plan.Node {
+	if n := Sinks(g)[o.Key]; n != nil {
+		return n
+	}
+	moved := slices.DeleteFunc(g.Sinks(), func(n *plan.Node) bool { return !o.HasPath(n) })
+	if len(moved) != 1 {
+		return nil
+	}
+	return moved[0]
+}
 
 // Sinks returns a job's sinks that outlive it, by key.
 func Sinks(g *plan.Graph) map[string]*plan.Node {

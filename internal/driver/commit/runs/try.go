@@ -30,8 +30,6 @@ type Try struct {
 
 	// Moves has the new keys of the outputs whose address has changed, by ID.
 	Moves map[string]string `json:"moves,omitempty"`
-	Fills []string          `json:"fills,omitempty"` // as in Run
-	Opens []Gap             `json:"opens,omitempty"` // of other runs that it gives up
 }
 
 // Predecessors has the labels of the runs whose result a run may replace, by the key of the sink: the one that its first
@@ -46,7 +44,7 @@ func CheckIdle(g *plan.Graph, all []*Run, dead []string, own *Run) error {
 			continue
 		}
 		sameCommand := other.Args == g.Args
-		if other == own || h.Turns && g.Exclusive() || other.PendingIn(Sinks(g)) || g.Run.Resume && sameCommand {
+		if other == own || h.Exclusive && g.Exclusive() || other.PendingIn(Sinks(g)) || g.Run.Resume && sameCommand {
 			same := other == own && sameCommand && g.Run.ID != "" && !g.Run.Finishes &&
 				other.Repair == "" && g.Repair() == "" // another repair may have other code
 			return fault.WithClass(fault.Permanent, &plan.BusyError{Job: h.Job, Same: same})

@@ -22,7 +22,7 @@ import (
 //  1. The job becomes the run's holder, so no try can begin another commit.
 //  2. For each output, it removes what is staged, so a commit that has begun can't succeed any more. Only then it asks
 //     the output whether it has the rows. A sink removes nothing that it has committed, or may have.
-//  3. One write of the record gives up the commits and adds the gaps. Before that, a later job finds the staged rows
+//  3. One write of the record gives up the commits. Before that, a later job finds the staged rows
 //     lost, as after any other loss.
 
 // The states of a report.AbandonedOutput.
@@ -54,8 +54,8 @@ func (j *Job) Abandon(ctx context.Context, confirm func(question string) bool) (
 		return a.result, err
 	}
 	if a.target = runs.Named(a.Graph, snapshot.Runs); a.target == nil {
-		err = a.repeat(ctx, snapshot.Gaps)
-		return a.result, err
+		return a.result, fault.Permanentf("job %s has no unfinished run %s with these outputs: fletch runs list shows its runs",
+			a.Graph.Job, a.result.RunID)
 	}
 	if err := runs.CheckIdle(a.Graph, snapshot.Runs, snapshot.Dead, a.target); err != nil {
 		return a.result, err
@@ -77,7 +77,7 @@ type abandoner struct {
 	run
 	target   *runs.Run
 	cleaned  []runs.Output
-	keepsRun bool // a retry can fill its gaps, and needs its time and its place before later runs
+	keepsRun bool // a retry needs its time and its place before later runs
 	result   report.Abandoned
 }
 
@@ -99,22 +99,6 @@ func (a *abandoner) watch(ctx context.Context) (s runs.Snapshot, err error) {
 		return s, err
 	}
 	return s.Watch(ctx, a.announce)
-}
-
-// repeat reports on a run that is already abandoned. An output may be reachable by now.
-func (a *abandoner) repeat(ctx context.Context, gaps []runs.Gap) error {
-	for _, gap := range gaps {
-		if gap.ID() == a.result.RunID {
-			a.target = &runs.Run{Identity: gap.Identity, Repair: gap.Repair, Outputs: []runs.Output{gap.Output}}
-			a.result.Outputs = append(a.result.Outputs, a.settleOutput(ctx, gap.Output.Key))
-		}
-	}
-	if a.target == nil {
-		return fault.Permanentf("job %s has no unfinished run %s with these outputs: fletch runs list shows its runs",
-			a.Graph.Job, a.result.RunID)
-	}
-	a.note("the run was already abandoned")
-	return nil
 }
 
 // keys returns those of the run's outputs, in the order of their commits.
@@ -145,15 +129,11 @@ func (a *abandoner) giveUp(ctx context.Context) error {
 	if err := checkpoint.Discard(ctx, *a.Graph, a.target.Submitted); err != nil {
 		return err
 	}
-	gaps := a.gaps(keys)
-	if len(gaps) > 0 {
-		a.note("later runs go on, and warn of the missing rows until these are written")
-		a.keepsRun = !a.target.Incremental && a.target.Repair == ""
-	}
+	a.describe()
 	if err := context.Cause(ctx); err != nil { // an output may only have seemed unreachable
 		return err
 	}
-	return a.record.Abandon(ctx, gaps)
+	return a.record.Abandon(ctx)
 }
 
 // settleOutput removes what the run has staged for an output, and says whether that has the run's rows.
@@ -220,7 +200,7 @@ func (a *abandoner) ask(ctx context.Context, n *plan.Node, o runs.Output) (state
 		return "", err
 	}
 	m, label := l.Manifest, a.target.Label(a.Graph.Job)
-	hasRun := slices.Contains(m.Runs, label) && (!n.Replaces() || m.Replacer == label) // or it is only superseded
+	hasRun := m.HasLabel(label) && (!n.Replaces() || m.Replacer == label) // or it is only superseded
 	switch {
 	case slices.Contains(m.Commits, o.ID), hasRun && a.target.Repair == "":
 		state = published
@@ -236,36 +216,22 @@ func (a *abandoner) has(state string) bool {
 	return slices.ContainsFunc(a.result.Outputs, func(o report.AbandonedOutput) bool { return o.State == state })
 }
 
-// gaps returns a gap for each output whose missing rows no later run is sure to write.
-func (a *abandoner) gaps(keys []string) (gaps []runs.Gap) {
+// describe says what later runs do about the abandoned one.
+func (a *abandoner) describe() {
 	r := a.target
-	switch changed := a.has(published) || a.has(unknown); {
-	case r.Repair != "" && (!changed || !r.IsDecided()):
+	mayHaveRows := a.has(published) || a.has(unknown)
+	mayLackRows := a.has(missing) || a.has(unknown)
+	isTracked := r.Incremental || r.Name != ""
+	a.keepsRun = r.IsDecided() && mayLackRows && !r.Incremental && r.Repair == ""
+	switch {
+	case r.Repair != "" && (!mayHaveRows || !r.IsDecided()):
 		a.note("the outputs keep the rows that they had before the %s", r.Repair)
-		return nil
-	case r.Repair != "":
-		a.note("the outputs that lack the %s keep their earlier rows", r.Repair)
-	case r.Incremental && r.Inputs == nil && r.IsDecided() && changed:
-		a.note("the run's input is not recorded, so later runs stop: run the job for each output alone, " +
-			"or rebuild the outputs")
-		return nil
-	case r.Incremental && !changed:
+	case r.Incremental && !mayHaveRows:
 		a.note("the run's input counts as new")
+	case mayHaveRows && mayLackRows && isTracked:
+		a.note("if only some outputs have its rows, later runs stop until you repeat it with --%s, "+
+			"or remove the other outputs from the job", cmp.Or(r.Repair, plan.Redo))
 	}
-	if !r.IsDecided() && (r.Incremental || r.Name == "") {
-		return nil
-	}
-	for i, out := range a.result.Outputs {
-		gap := r.Gap(keys[i], time.Now())
-		gap.Partial = a.has(published)
-		if out.State == unknown {
-			gap.Output.State = runs.Committing
-		}
-		if n := gap.Output.SinkIn(a.Graph); out.State != published && (n == nil || !n.Replaces()) {
-			gaps = append(gaps, gap)
-		}
-	}
-	return gaps
 }
 
 func (a *abandoner) note(format string, args ...any) {

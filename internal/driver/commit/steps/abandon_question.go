@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"fletch/internal/base/auth/mask"
 	"fletch/internal/base/files/consumed"
@@ -60,13 +59,12 @@ func (a *abandoner) checkRecomputable(ctx context.Context) error {
 	if a.target.Inputs == nil {
 		return errors.New("their input is not recorded")
 	}
-	files, err := jobinput.List(ctx, l.graph, l.stages, jobinput.Scope{Repairs: true})
+	files, err := jobinput.List(ctx, l.graph, l.stages, jobinput.Scope{})
 	if err != nil {
 		return err
 	}
-	followed, loaded := files.All()
 	listed := map[consumed.Entry]bool{}
-	for _, in := range append(followed, slices.Concat(loaded...)...) {
+	for _, in := range files.Loaded() {
 		listed[in.Entry()] = true
 	}
 	inputs, _ := ledger.DecodeInputs(a.target.Inputs) //nolint:errcheck // they are then unknown

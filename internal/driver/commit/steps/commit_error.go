@@ -87,5 +87,5 @@ func (j *Job) commitAdvice(u unfinishedCommit) string {
 	case isLost(u.cause):
 		return advice + " (it computes the lost records again)"
 	}
-	return advice + " (if the records are wrong, first fix the code, or fix the input and add --recompute)"
+	return advice + " (if the records are wrong, first fix the code, or fix the input and add --redo)"
 }

@@ -93,7 +93,7 @@ func (in *inspection) readRecord(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	in.record, in.facts.Recorded, in.facts.Gaps = &snapshot, snapshot.Runs, snapshot.Gaps
+	in.record, in.facts.Recorded = &snapshot, snapshot.Runs
 	for _, r := range snapshot.Runs {
 		if r.Holder != nil && !lease.Ended(r.Holder.Lease.Process) {
 			in.facts.Running = append(in.facts.Running, r.Holder.Job)

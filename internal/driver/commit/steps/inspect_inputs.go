@@ -159,13 +159,13 @@ func (in *inspection) newForFirstOutput(ctx context.Context, l *lister) (files [
 	if slices.ContainsFunc(l.roots(), (*plan.Node).HasPosition) {
 		in.warn("new rows of tables and connectors are not shown while a run is unfinished or an output can't be read")
 	}
-	var scope jobinput.Scope
+	scope := jobinput.Scope{Run: l.facts.Command, HasRecords: l.hasRecords}
 	if scope.Roots, err = listing.Roots(l.graph); err != nil {
 		return nil, err
 	}
 	sink := in.facts.Outputs[first].Sink
 	err = in.withLedger(ctx, sink, func(stored *ledger.Ledger) error {
-		view, err := stored.View(ctx, l.facts.Command, scope.Roots)
+		view, err := stored.View(ctx, l.facts.Command, ledger.Scope{Tracked: true, Roots: scope.Roots})
 		if err != nil {
 			return err
 		}
@@ -174,7 +174,7 @@ func (in *inspection) newForFirstOutput(ctx context.Context, l *lister) (files [
 		if err != nil {
 			return err
 		}
-		chosen, err := newfiles.Choose(in.withoutStaged(listing.New()), scope.Request)
+		chosen, err := newfiles.Choose(in.withoutStaged(listing.Tracked()), scope.Request)
 		files = chosen.Inputs()
 		return err
 	})

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"fletch/engine/exec"
+	"fletch/fault"
 	"fletch/internal/base/files/ledger"
 	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/files/publish"
@@ -35,6 +36,20 @@ func (j *Job) openLedgers(ctx context.Context) (all ledgers, err error) {
 		all[n.ID] = l
 	}
 	return all, nil
+}
+
+// keepsState reports whether a commit to a sink gets an entry. A job without a name or a position gives a database no
+// state, and need not be allowed to read it.
+func (j *Job) keepsState(ctx context.Context, n *plan.Node) (bool, error) {
+	isPlain := !j.Graph.OnlyNew() && !j.Graph.Exclusive()
+	if !isPlain || !n.StoresState() || n.WritesFiles() || n.WritesTable() {
+		return n.StoresState(), nil
+	}
+	value, err := connectorStore{j.Program[n.ID].In(j.Graph)}.Load(ctx, stateKey)
+	if err != nil && fault.ClassOf(err) == fault.Permanent {
+		return false, nil
+	}
+	return len(value) > 0, err
 }
 
 // openLedger reads the ledger of a sink that stores state.

@@ -30,6 +30,12 @@ func (l *lister) roots() (nodes []*plan.Node) {
 func (l *lister) nameSources(context.Context) (err error) {
 	g, f := l.graph, &l.facts
 	f.Sources, f.Declared = nil, nil
+	f.Reloaded = nil
+	for _, n := range l.roots() {
+		if isTableOrConnector(n) && !g.OnlyNew() && !n.Source.Rereads {
+			f.Reloaded = append(f.Reloaded, sourceName(n))
+		}
+	}
 	for i := range g.Nodes {
 		if n := &g.Nodes[i]; n.HasPosition() {
 			if f.Declared = append(f.Declared, sourceName(n)); slices.Contains(l.roots(), n) {
@@ -39,6 +45,10 @@ func (l *lister) nameSources(context.Context) (err error) {
 	}
 	f.Roots, err = listing.Roots(g)
 	return err
+}
+
+func isTableOrConnector(n *plan.Node) bool {
+	return n.Source != nil && (n.Connector != nil || n.ReadsTable())
 }
 
 func sourceName(n *plan.Node) string {
@@ -53,7 +63,7 @@ func (l *lister) findLatest(ctx context.Context) (err error) {
 	for i := 0; l.graph.Adopt && i < len(l.facts.Sources); i++ {
 		s, unknown, lost := &l.facts.Sources[i], false, false
 		for _, v := range l.facts.Ledgers {
-			unknown, lost = unknown || v.Positions[s.Name] == "", lost || v.Lost || len(v.Loads) > 0
+			unknown, lost = unknown || v.Positions[s.Name] == "", lost || v.Lost || v.Unrecorded || len(v.Loads) > 0
 		}
 		if t := (&tableSource{Node: s.Node}); s.ReadsTable() && unknown {
 			err = l.listTable(ctx, t, "")
@@ -104,11 +114,16 @@ func (l *lister) inputs(ctx context.Context) (map[int][]plan.Split, *plan.Progre
 			return nil, nil, err
 		}
 		l.facts.Listing.Originals = runs.FilesOf(l.graph, originals, files.Positions())
+		l.facts.Listing.Late = files.Late()
 	}
 	if l.decision, err = decide.Decide(l.facts); err != nil {
 		return nil, nil, err
 	}
-	splits, err := files.Split(ctx, l.decision.Pinned != nil, l.decision.Files, tables)
+	if l.decision.Pinned != nil {
+		files.OmitLate()
+		l.listLoaded(files)
+	}
+	splits, err := files.Split(ctx, l.decision.Files, tables)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -116,20 +131,11 @@ func (l *lister) inputs(ctx context.Context) (map[int][]plan.Split, *plan.Progre
 	return splits, progress, err
 }
 
-// complete takes the place of inputs if the job computes nothing. A retry lists its files only to name those that it
-// leaves out, so they may be gone.
-func (l *lister) complete(ctx context.Context) (_ *plan.Progress, err error) {
+// complete takes the place of inputs if the job computes nothing.
+func (l *lister) complete(ctx context.Context) (*plan.Progress, error) {
 	if l.graph.Repair() != "" {
 		if err := l.checkStagedRepair(ctx); err != nil {
 			return nil, err
-		}
-	} else if l.decision.Pinned != nil {
-		if _, err = l.listFiles(ctx); err == nil {
-			l.decision, err = decide.Decide(l.facts)
-		}
-		if err != nil && fault.ClassOf(err) != fault.Permanent {
-			warning := "this job can't name the files that it leaves out: " + err.Error()
-			l.decision.Warnings = append(l.decision.Warnings, warning)
 		}
 	}
 	return l.progress(ctx, nil, nil)
@@ -159,49 +165,49 @@ func setFound(n *plan.Node, found plan.Found) {
 	n.Source.Found = &found
 }
 
-// compared returns the sinks with whose positions the job's files are compared.
-func (l *lister) compared() []*plan.Node {
-	return slices.DeleteFunc(l.graph.Sinks(), func(n *plan.Node) bool {
-		v, computed := l.facts.Ledgers[n.ID], l.decision.Actions[n.ID] == decide.Compute
-		if v == nil || l.graph.OnlyNew() {
-			return v == nil || !computed && !l.decision.Partial
-		}
-		return !computed || !n.Appends() || len(v.FileRoots(l.graph.Job)) == 0
+// tracked returns the sinks with whose positions the job's files are compared.
+func (l *lister) tracked() []*plan.Node {
+	return slices.DeleteFunc(l.decision.Sinks(l.graph, decide.Compute), func(n *plan.Node) bool {
+		return !decide.Tracks(l.graph, n)
 	})
 }
 
 func (l *lister) listFiles(ctx context.Context) (*jobinput.Listing, error) {
 	g, d := l.graph, &l.decision
-	scope := jobinput.Scope{Request: newfiles.RequestOf(g), Roots: l.facts.Roots, Repairs: g.Repair() != ""}
-	scope.IsOriginal = d.Pinned.IsOriginal(g, d.Partial)
-	for _, n := range l.compared() {
-		var gaps []string
-		for _, gap := range d.Gaps[n.ID] {
-			gaps = append(gaps, gap.ID())
-		}
-		scope.Add(l.ledgers[n.ID], newfiles.Output{
-			Gaps:    gaps,
-			View:    l.facts.Ledgers[n.ID],
-			Key:     ledger.OutputKey(runs.Key(g, n)),
-			Upserts: !n.Appends(),
-			Done:    d.Actions[n.ID] != decide.Compute,
-		})
+	scope := jobinput.Scope{
+		Request:    newfiles.RequestOf(g),
+		Run:        l.facts.Command,
+		Roots:      l.facts.Roots,
+		IsOriginal: d.Pinned.IsOriginal(g, d.Partial),
+		HasRecords: l.hasRecords,
+		Repair:     g.Repair(),
+	}
+	scope.Partial = d.Partial
+	for _, n := range l.tracked() {
+		scope.Add(l.ledgers[n.ID], newfiles.Output{View: l.facts.Ledgers[n.ID], Upserts: !n.Appends()})
 	}
 	files, err := jobinput.List(ctx, g, l.stages, scope)
 	if err != nil {
 		return nil, err
 	}
-	listing := &decide.Listing{New: files.New()}
-	if l.facts.Listing = listing; l.kind() == "" && !g.KeepsRecord() && len(l.facts.Positions) == 0 {
-		return files, nil
+	l.facts.Listing = &decide.Listing{Tracked: files.Tracked()}
+	l.listLoaded(files)
+	return files, nil
+}
+
+// listLoaded finds the inputs that the entries record without tracking them.
+func (l *lister) listLoaded(files *jobinput.Listing) {
+	listing := l.facts.Listing
+	isPlain := l.kind() == ledger.Full && !l.graph.Exclusive()
+	if isPlain && files.CountLoaded() > ledger.MaxPlainInputs {
+		listing.Unlisted = true
+		return
 	}
-	listing.Loaded, listing.Late = files.Loaded()
+	listing.Loaded = files.Loaded()
 	for _, n := range l.roots() {
-		if n.Source != nil && !n.HasPosition() && (n.Connector != nil || n.ReadsTable() && n.Source.Found != nil) {
+		if isTableOrConnector(n) && !n.HasPosition() {
 			snapshot := cmp.Or(n.Source.Found, &plan.Found{}).To
-			in := ledger.Input{Name: sourceName(n), Version: snapshot, Use: ledger.Loaded}
-			listing.Loaded = append(listing.Loaded, in)
+			listing.Loaded = append(listing.Loaded, ledger.Input{Name: sourceName(n), Version: snapshot, Use: ledger.Loaded})
 		}
 	}
-	return files, nil
 }

@@ -10,14 +10,13 @@ import (
 	"fletch/fault"
 	"fletch/internal/base/files/jobinput"
 	"fletch/internal/base/files/ledger"
-	"fletch/internal/base/files/newfiles"
 	"fletch/internal/base/plan"
 	"fletch/internal/driver/commit/decide"
 	"fletch/internal/driver/commit/repair"
 )
 
 func (l *lister) readHistories(ctx context.Context) (err error) {
-	if l.facts.Histories = nil; !l.facts.NeedsHistories() {
+	if l.graph.Repair() == "" {
 		return nil
 	}
 	l.facts.Histories = map[int]*ledger.History{}
@@ -57,7 +56,7 @@ func (l *lister) repairInputs(ctx context.Context) (map[int][]plan.Split, *plan.
 	if err := l.narrow(ctx, files); err != nil {
 		return nil, nil, err
 	}
-	splits, err := files.Split(ctx, false, l.decision.Files, tables)
+	splits, err := files.Split(ctx, l.decision.Files, tables)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -90,42 +89,39 @@ func (l *lister) listPresent(ctx context.Context) (*jobinput.Listing, error) {
 	if err != nil {
 		return nil, err
 	}
+	listing := l.facts.Listing
 	present := repair.Listing{Roots: l.facts.Roots, Known: map[int][]bool{}, Damage: map[int]error{}}
-	present.Followed, present.Loaded = files.All()
+	present.Loaded = slices.Clone(listing.Loaded)
+	for _, s := range l.facts.Sources {
+		present.Loaded = append(present.Loaded, ledger.Input{Name: s.Name})
+	}
+	for _, f := range listing.Tracked.Files {
+		present.Tracked = append(present.Tracked, f.Input)
+	}
 	for i, p := range files.Positions() {
-		sink := l.compared()[i].ID
+		sink := l.tracked()[i].ID
 		present.Damage[sink] = p.Damage
-		if present.Known[sink], err = p.Has(present.Followed); err != nil {
+		if present.Known[sink], err = p.Has(present.Tracked); err != nil {
 			return nil, err
 		}
 	}
-	for _, n := range l.roots() {
-		if n.Source != nil && (n.Connector != nil || n.ReadsTable()) {
-			snapshot := cmp.Or(n.Source.Found, &plan.Found{}).To
-			present.Tables = append(present.Tables, ledger.Input{Name: sourceName(n), Version: snapshot})
-		}
-	}
-	l.facts.Listing.Present = present
+	listing.Present = present
 	return files, nil
 }
 
 // narrow reduces the listing to the repair's choice, and completes the decision with the fingerprints of these files.
 func (l *lister) narrow(ctx context.Context, files *jobinput.Listing) error {
-	choice, listing := l.decision.Choice, l.facts.Listing
-	if err := files.Narrow(ctx, choice.Recorded, choice.Omitted); err != nil {
+	d, listing := &l.decision, l.facts.Listing
+	if err := files.Narrow(ctx, d.Choice.Recorded); err != nil {
 		return err
 	}
-	listing.New = files.New()
-	listing.Loaded = slices.DeleteFunc(listing.Loaded, func(in ledger.Input) bool { return choice.Omitted[in.Name] })
-	l.decision.Files.Recorded = map[int]ledger.Input{}
-	for i, f := range listing.New.Files {
-		f.Use, f.Was = choice.Recorded[f.Name].Use, choice.Recorded[f.Name].Was
-		l.decision.Files.Recorded[i] = f.Input
+	listing.Tracked = files.Tracked()
+	d.Files.Recorded = map[int]ledger.Input{}
+	for i, f := range listing.Tracked.Files {
+		f.Use, f.Was = d.Choice.Recorded[f.Name].Use, d.Choice.Recorded[f.Name].Was
+		d.Files.Recorded[i] = f.Input
 	}
-	if l.graph.Repair() == plan.Rebuild {
-		return newfiles.CheckCopies(listing.New, l.decision.Files)
-	}
-	return nil
+	return d.Target.CheckNew(listing.Tracked.Files, d.Choice)
 }
 
 // checkStagedRepair compares the present files with those of a repair that only lacks its commit. They may be gone.

@@ -41,7 +41,7 @@ func (l *lister) checkRevisions(ctx context.Context, t *tableSource) error {
 		if err != nil {
 			return err
 		}
-		return fault.Permanentf("%s: %s; or run the job once with --adopt, which keeps the outdated rows", what, advice)
+		return fault.Stopf("%s: %s; or run the job once with --adopt, which keeps the outdated rows", what, advice)
 	}
 	return nil
 }

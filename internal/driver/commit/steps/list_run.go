@@ -78,15 +78,15 @@ func (l *lister) load(ctx context.Context) (*checkpoint.Search, error) {
 func (l *lister) decideRun(ctx context.Context, record *runs.Snapshot) (_ *checkpoint.Search, err error) {
 	if record != nil {
 		l.facts.Record, l.facts.Runs, l.facts.Dead = record.String(), record.Runs, record.Dead
-		l.facts.Gaps = record.Gaps
 	}
-	gathers := []func(context.Context) error{l.nameSources, l.viewLedgers, l.readHistories, l.findCommits, l.findLatest}
+	gathers := []func(context.Context) error{
+		l.nameSources, l.viewLedgers, l.compareLedgers, l.readHistories, l.findCommits, l.findLatest,
+	}
 	for _, gather := range gathers {
 		if err := gather(ctx); err != nil {
 			return nil, err
 		}
 	}
-	l.findPositions(ctx)
 	l.facts.Now = time.Now()
 	l.decision, err = decide.Decide(l.facts)
 	l.refused = !l.decision.Admitted && !errors.As(err, new(*plan.UnfinishedError))
@@ -115,30 +115,43 @@ func (l *lister) viewLedgers(ctx context.Context) (err error) {
 	for _, s := range l.facts.Sources {
 		roots = append(roots, plan.Root{Job: l.graph.Job, Path: plan.ConnectorRoot + s.Name})
 	}
-	l.facts.Ledgers = map[int]*ledger.View{}
-	for _, sink := range slices.Sorted(maps.Keys(l.ledgers)) {
-		if l.facts.Ledgers[sink], err = l.ledgers[sink].View(ctx, l.facts.Command, roots); err != nil {
+	f := &l.facts
+	f.Ledgers, f.KeepsState = map[int]*ledger.View{}, map[int]bool{}
+	for _, n := range l.graph.Sinks() {
+		if f.KeepsState[n.ID], err = l.keepsState(ctx, n); err != nil {
 			return err
+		}
+		if stored := l.ledgers[n.ID]; stored != nil {
+			scope := ledger.Scope{Tracked: decide.Tracks(l.graph, n), Roots: roots, LoadsTables: len(f.Reloaded) > 0}
+			if f.Ledgers[n.ID], err = stored.View(ctx, f.Command, scope); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
-// findPositions asks the tables that the job refreshes. Without a name, that only serves a warning, so the job need not
-// be allowed to read their state.
-func (l *lister) findPositions(ctx context.Context) {
-	l.facts.Positions = map[int][]plan.Root{}
-	for _, n := range l.graph.Sinks() {
-		if !decide.Refreshes(l.graph, n) {
+// compareLedgers finds the runs that an output lacks. One that each run makes or replaces has no earlier runs to lack.
+func (l *lister) compareLedgers(ctx context.Context) error {
+	sinks := slices.Sorted(maps.Keys(l.ledgers))
+	for _, sink := range sinks {
+		n, v := &l.graph.Nodes[sink], l.facts.Ledgers[sink]
+		if l.graph.Repair() != "" || n.Replaces() || n.WritesFiles() && !n.Appends() {
 			continue
 		}
-		store := connectorStore{l.Program[n.ID].In(l.Graph)}
-		if v := l.facts.Ledgers[n.ID]; v != nil {
-			l.facts.Positions[n.ID] = v.Roots
-		} else if state, err := store.State(ctx); err == nil && len(state.Roots) > 0 {
-			l.facts.Positions[n.ID] = state.Roots
+		key := ledger.OutputKey(runs.Key(l.graph, n))
+		for _, other := range sinks {
+			if other == sink {
+				continue
+			}
+			lacks, err := l.ledgers[sink].Lacks(ctx, l.facts.Command, key, l.ledgers[other])
+			if err != nil {
+				return err
+			}
+			v.Lacks = append(v.Lacks, lacks...)
 		}
 	}
+	return nil
 }
 
 // findCommits asks the directories about the decided outputs of runs without a name.
@@ -168,14 +181,14 @@ func (l *lister) checkNotMoved(ctx context.Context, record *runs.Record) error {
 	}
 	for _, dir := range g.BesideOutputs() {
 		if folder, err := dirstore.Open(ctx, dir); err == nil && dir != g.Run.Dir && unfinished(folder) {
-			return fault.Permanentf("an earlier run has not finished its commit, and has its record beside another output: "+
+			return fault.Stopf("an earlier run has not finished its commit, and has its record beside another output: "+
 				"add --checkpoints %s", folder)
 		}
 	}
 	own, inConnector := record.Store.(connectorStore)
 	for _, store := range l.connectorStores() {
 		if g.Exclusive() && (!inConnector || store.(connectorStore).op.ID != own.op.ID) && unfinished(store) {
-			return fault.Permanentf("an earlier run has not finished its commit, and has its record in %s, which was its "+
+			return fault.Stopf("an earlier run has not finished its commit, and has its record in %s, which was its "+
 				"first output: undo the change of the job's outputs until it has", store)
 		}
 	}

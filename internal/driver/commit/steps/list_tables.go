@@ -64,7 +64,7 @@ func (l *lister) listTables(ctx context.Context, read []*plan.Node) (map[int][]p
 }
 
 // pinned returns the snapshot of an earlier try, or nothing. --recompute gives it up, because a table is repaired by a new snapshot. But all
-// outputs of a run should get the same position. A job that replaces rows of the table gives it up too, or one conflict would fail all its tries.
+// outputs of a run get the same rows. A job that replaces rows of the table gives it up too, or one conflict would fail all its tries.
 func (l *lister) pinned(t *tableSource) string {
 	rewritten := slices.ContainsFunc(l.graph.Sinks(), func(n *plan.Node) bool { return rewrites(n, t.Node) })
 	if rewritten && !l.decision.Partial {
@@ -74,7 +74,7 @@ func (l *lister) pinned(t *tableSource) string {
 	if r := l.decision.Ranges[t.ID]; t.HasPosition() {
 		to, known = r.To, r.Pinned
 	}
-	if known && !slices.Contains(l.gone, to) && (!l.graph.Run.Recompute || l.decision.Partial && t.HasPosition()) {
+	if known && !slices.Contains(l.gone, to) && (!l.graph.Run.Recompute || l.decision.Partial) {
 		return to
 	}
 	return ""
@@ -116,9 +116,10 @@ func (l *lister) unpinIfGone(ctx context.Context, t *tableSource) error {
 	if err := l.listTable(ctx, t, ""); err != nil {
 		return err
 	}
-	if l.decision.Partial && !l.graph.Run.Recompute {
-		return fmt.Errorf("%w; %v has published some of its outputs from %s: to compute the others from %s, run the job once with --recompute",
-			gone, l.decision.Run, t.pinned, t.Snapshot)
+	isLookup := t.Source.Rereads || l.graph.OnlyNew() && !t.HasPosition()
+	if l.decision.Partial && !isLookup {
+		return fault.Stopf("%w; %v has published some of its outputs from %s: give it up (fletch runs abandon --id %s), "+
+			"and then redo or rebuild it", gone, l.decision.Run, t.pinned, l.decision.Run.ID())
 	}
 	l.warnings = append(l.warnings, fmt.Sprintf("%v reads all that is there now, because %s is gone", t.Node, t.pinned))
 	l.gone, t.pinned = append(l.gone, t.pinned), ""

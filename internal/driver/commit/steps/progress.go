@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 
 	"fletch/internal/base/files/ledger"
@@ -17,7 +18,8 @@ import (
 
 // commandOf describes the command of a job for a ledger.
 func commandOf(g *plan.Graph) ledger.Run {
-	r := ledger.Run{Job: g.Job, Args: g.Args, Submitted: g.Submitted}
+	r := ledger.Run{Job: g.Job, Args: g.Args, Flags: plan.Flags{}, Submitted: g.Submitted}
+	maps.Copy(r.Flags, g.Flags) // nil would mean that they are unknown
 	if !g.Exclusive() {
 		return r
 	}
@@ -30,20 +32,18 @@ func commandOf(g *plan.Graph) ledger.Run {
 
 func shortHash(text string) string { return fmt.Sprintf("%.6x", sha256.Sum256([]byte(text))) }
 
-// kind returns the kind of the job's entries, or nothing if it writes none.
+// kind returns the kind of the job's entries.
 func (l *lister) kind() ledger.Kind {
 	switch {
 	case l.graph.Copy() != nil:
 		return ledger.Copy
 	case l.graph.OnlyNew():
 		return ledger.Incremental
-	case l.decision.Run.Name != "":
-		return ledger.Full
 	}
-	return ""
+	return ledger.Full
 }
 
-// progress returns what the other steps and the planner need of the decision. positions are those in the compared
+// progress returns what the other steps and the planner need of the decision. positions are those in the tracked
 // sinks.
 func (l *lister) progress(
 	ctx context.Context, positions []*ledger.Position, splits map[int][]plan.Split,
@@ -53,7 +53,7 @@ func (l *lister) progress(
 	p := &plan.Progress{Staged: d.Staged, Notes: d.Notes}
 	for _, n := range g.CommitOrder() {
 		position := ""
-		if i := slices.Index(l.compared(), n); i >= 0 && len(positions) > 0 {
+		if i := slices.Index(l.tracked(), n); i >= 0 && len(positions) > 0 {
 			t.Bases[n.ID], position = positions[i].Change().Head(), positions[i].Name
 		}
 		if u := d.Updates[n.ID]; u != nil {
@@ -66,7 +66,7 @@ func (l *lister) progress(
 			t.Inherited = append(t.Inherited, n.ID)
 		}
 	}
-	if splits != nil && (g.KeepsRecord() || l.kind() != "") {
+	if splits != nil && (g.KeepsRecord() || len(d.Updates) > 0) {
 		if p.Files, err = l.encodeFiles(positions, splits); err != nil {
 			return nil, err
 		}
@@ -108,9 +108,7 @@ func (l *lister) publishedEarlier(ctx context.Context) (all []plan.StagedTotals,
 func (l *lister) fillUpdate(u *plan.Update, n *plan.Node, position string) {
 	g, d := l.graph, &l.decision
 	v := cmp.Or(l.facts.Ledgers[n.ID], &ledger.View{})
-	if g.KeepsRecord() {
-		u.Commit = l.outputID(n)
-	}
+	u.Commit = l.outputID(n)
 	var ranges []plan.Advance
 	for _, s := range l.facts.Sources {
 		ranges = append(ranges, plan.Advance{Source: s.Name, From: s.Source.Found.From, To: s.Source.Found.To})
@@ -124,27 +122,43 @@ func (l *lister) fillUpdate(u *plan.Update, n *plan.Node, position string) {
 			u.Positions = append(u.Positions, plan.Advance{Source: key, From: v.Positions[key], To: l.marks[s.ID]})
 		}
 	}
-	for _, dir := range l.facts.Listing.New.Roots {
+	for _, dir := range l.facts.Listing.Tracked.Roots {
 		u.Roots = append(u.Roots, plan.Root{Job: g.Job, Path: dir})
 	}
-	if l.kind() == "" {
-		return
+	p := ledger.Proposal{Entry: l.entry(n), Seen: ledger.Unseen, Retry: d.Retries, Apart: d.Files.Apart}
+	p.Position, p.Ranges = position, ranges
+	p.Upserts, p.ErasesOthers = decide.Upserts(g, n), g.Adopt
+	if u.Run == "" {
+		p.Name = ""
 	}
-	e := ledger.Entry{Commit: l.outputID(n), Run: l.facts.Command, Kind: l.kind(), Position: position}
-	e.Origins, e.Ranges, e.Revisions = d.Files.Origins(l.facts.Listing.New), ranges, l.applied
-	e.Skips = d.Skips[n.ID]
-	if e.Repair = g.Repair(); e.Repair != "" {
+	if v.Equivalence != nil {
+		for _, a := range d.Files.Accepted {
+			v.Equivalence.Accept(a)
+		}
+		p.Seen = v.Number
+	}
+	if p.Tracked && g.OnlyNew() {
+		p.Accepts = v.Equivalence.Salts()
+	}
+	u.Entry = p.Encode()
+}
+
+// entry returns the part of a sink's entry that describes the run.
+func (l *lister) entry(n *plan.Node) ledger.Entry {
+	g, d := l.graph, &l.decision
+	e := ledger.Entry{Commit: l.outputID(n), Run: l.facts.Command, Kind: l.kind(), Revisions: l.applied}
+	e.Tracked = decide.Tracks(g, n)
+	e.Repair = g.Repair()
+	e.Agreed = l.facts.Ledgers[n.ID] != nil && e.Repair != plan.Redo && e.Kind != ledger.Copy
+	if e.Repair != "" {
 		e.Repaired, e.Redoes = l.facts.Now.UnixNano(), d.Target.Commits(n.ID)
 	}
 	e.Rewrites = slices.ContainsFunc(l.roots(), func(source *plan.Node) bool { return rewrites(n, source) })
 	if d.Retries { // the job may finish the run of another command
 		e.Name, e.Args = d.Run.Name, d.Run.Args
 	}
-	if u.Run == "" {
-		e.Name = ""
-	}
 	e.Submitted = cmp.Or(e.Submitted, l.facts.Now.UnixNano())
-	u.Entry = ledger.Proposal{Entry: e, Seen: v.Number, Retry: d.Retries, Apart: d.Files.Apart}.Encode()
+	return e
 }
 
 func (l *lister) encodeFiles(positions []*ledger.Position, splits map[int][]plan.Split) (_ string, err error) {
@@ -152,11 +166,10 @@ func (l *lister) encodeFiles(positions []*ledger.Position, splits map[int][]plan
 	if l.graph.KeepsRecord() {
 		files = runs.FilesOf(l.graph, splits, positions)
 	}
-	inputs := append(l.decision.Files.Inputs(), l.facts.Listing.Loaded...)
-	if l.decision.Pinned == nil {
-		inputs = append(inputs, l.facts.Listing.Late...)
+	if l.facts.Listing.Unlisted {
+		return files.Encode(nil)
 	}
-	encoded, err := ledger.EncodeInputs(inputs)
+	encoded, err := ledger.EncodeInputs(append(l.decision.Files.Inputs(), l.facts.Listing.Loaded...))
 	if err != nil {
 		return "", err
 	}
@@ -172,6 +185,6 @@ func DropInputs(p *plan.Progress) (warnings []string, _ error) {
 	if err == nil {
 		p.Files, err = files.Encode(nil)
 	}
-	return []string{"the run has too many files for a cluster to record their names, so later runs may not notice if " +
-		"they are moved or compacted: read fewer at once (--max-new-files)"}, err
+	return []string{"the run has too many files for a cluster to record their names, so it can't be redone, and " +
+		"moving them stops the job: read fewer at once (--max-new-files)"}, err
 }

@@ -80,7 +80,10 @@ func (r *run) sinkAs(n *plan.Node, id string, to plan.Location) Sink {
 // location returns a sink's location with what the job stores there besides its parts.
 func (r *run) location(n *plan.Node) plan.Location {
 	to := r.Graph.LocationOf(n)
-	to.Consumes, to.Update = consumed.Rebase(r.Graph.Consumes(), r.Bases[n.ID]), r.Updates[n.ID]
+	to.Consumes, to.Update = "", r.Updates[n.ID]
+	if base := r.Bases[n.ID]; base != nil || n.Sink.CopyOf != "" { // a load may not track all its outputs
+		to.Consumes = consumed.Rebase(r.Graph.Consumes(), base)
+	}
 	to.Inputs = string(r.inputs)
 	to.Lease = r.Graph.Run.Lease
 	return to

@@ -61,7 +61,7 @@ func (r *run) addDetails(out *report.Run, moves moves) {
 		}
 	}
 	if slices.ContainsFunc(r.entries(), func(e *ledger.Entry) bool { return e.Unlisted }) {
-		out.Notes = append(out.Notes, "it has read too many files for a cluster to record their names")
+		out.Notes = append(out.Notes, "it has read too many files to record their names")
 	} else if r.submitted == 0 {
 		out.Notes = append(out.Notes, "only its name is stored: it has no entry in the ledger, or its outputs were replaced")
 	}

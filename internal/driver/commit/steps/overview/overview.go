@@ -19,9 +19,8 @@ import (
 type Facts struct {
 	Graph   *plan.Graph
 	Outputs []Output
-	// Recorded and Gaps are from the record. Running has the IDs of its holders that are not known to have ended.
+	// Recorded is from the record. Running has the IDs of its holders that are not known to have ended.
 	Recorded []*runs.Run
-	Gaps     []runs.Gap
 	Running  []string
 }
 
@@ -133,23 +132,6 @@ func (m *merger) addRecord() {
 			}
 		}
 	}
-	for i := range m.Gaps {
-		if gap := &m.Gaps[i]; !m.isCommitted(gap.Output) {
-			r := m.run(m.Graph.Job, gap.ID(), gap.Submitted)
-			r.gaps = append(r.gaps, gap)
-		}
-	}
-}
-
-// isCommitted reports whether an output has the commit of a gap after all. It may have been unreachable at the time.
-func (m *merger) isCommitted(abandoned runs.Output) bool {
-	sink := abandoned.SinkIn(m.Graph)
-	i := slices.IndexFunc(m.Outputs, func(o Output) bool { return o.Sink == sink && o.History != nil })
-	if i < 0 {
-		return false
-	}
-	o, isSame := &m.Outputs[i], func(e *ledger.Entry) bool { return e.Commit == abandoned.ID }
-	return slices.Contains(o.State.Commits, abandoned.ID) || slices.ContainsFunc(o.History.Entries, isSame)
 }
 
 func timeOf(nanos int64) time.Time {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"fletch/internal/base/files/ledger"
+	"fletch/internal/base/files/newfiles"
 	"fletch/internal/base/plan"
 	"fletch/internal/driver/commit/runs"
 	"fletch/report"
@@ -17,7 +18,6 @@ type run struct {
 	submitted int64
 	traces    []trace   // by output
 	recorded  *runs.Run // nil if the record lacks it
-	gaps      []*runs.Gap
 }
 
 func (r *run) entries() (all []*ledger.Entry) {
@@ -88,10 +88,8 @@ func (r *run) output(f *Facts, i int, replaced replacements) (_ report.RunOutput
 	switch {
 	case o.History != nil && !t.exists() && !r.isExpectedIn(f.Graph, o.Sink):
 		out.State = report.OutputUnused
-	case r.mayHaveUntracedRows(f.Graph, o.Sink):
-		out.State = report.OutputUnknown
 	case decided.State == runs.Begun || decided.State == runs.Lost:
-	case isCommitted && out.State == report.OutputMissing: // a run with neither a name nor a position writes no entry
+	case isCommitted && out.State == report.OutputMissing: // the commit has no entry
 		out.State = report.OutputPublished
 	case decided.State == runs.Published && !o.Sink.StoresState():
 		out.State = report.OutputPublished
@@ -124,17 +122,6 @@ func (r *run) isExpectedIn(g *plan.Graph, sink *plan.Node) bool {
 
 func rewrites(e *ledger.Entry) bool { return e.Kind == ledger.Copy || e.Rewrites }
 
-// mayHaveUntracedRows reports whether the run is an abandoned one with neither a name nor a position, which writes no
-// entry, and no gap says that the sink lacks its rows.
-func (r *run) mayHaveUntracedRows(g *plan.Graph, sink *plan.Node) bool {
-	if len(r.gaps) == 0 || r.gaps[0].Name != "" || g.OnlyNew() {
-		return false
-	}
-	return !slices.ContainsFunc(r.gaps, func(gap *runs.Gap) bool {
-		return gap.Output.SinkIn(g) == sink && gap.Output.State == runs.Lost
-	})
-}
-
 // stateIn returns the state that follows from the outputs.
 func (r *run) stateIn(outputs []report.RunOutput) report.RunState {
 	has := func(states ...report.OutputState) bool {
@@ -166,10 +153,33 @@ func (r *run) stateInRecord(f *Facts, state report.RunState) (_ report.RunState,
 	case recorded.IsPending():
 		const text = "its %s is unfinished: repeat its command, or give it up with fletch runs abandon"
 		return report.RunUnfinished, fmt.Sprintf(text, cmp.Or(string(recorded.Repair), "commit"))
-	case len(r.gaps) > 0:
-		return report.RunAbandoned, r.gapNote(f, state)
+	case state == report.RunPartial && r.job == f.Graph.Job && len(r.entries()) > 0 && r.latestRepair(f).Repair == "":
+		return state, r.redoAdvice(f, "--redo adds its rows to the outputs that lack them")
 	case recorded.Repair != "" && !recorded.IsDecided() && !recorded.Stays:
 		return state, fmt.Sprintf("its latest %s has failed before its commit", recorded.Repair)
 	}
 	return state, ""
+}
+
+// redoAdvice returns the usual advice, unless a compaction would stop a redo.
+func (r *run) redoAdvice(f *Facts, usual string) string {
+	const why = "it was compacted and can't be redone, so "
+	switch {
+	case !r.isCompacted(f):
+		return usual
+	case f.Graph.OnlyNew():
+		return why + newfiles.RebuildAdvice
+	}
+	return why + "repeat the job's runs with new outputs"
+}
+
+func (r *run) isCompacted(f *Facts) bool {
+	for i, t := range r.traces {
+		for _, e := range t.entries {
+			if fate, _ := f.Outputs[i].History.Fate(e); fate == ledger.Compacted && e.Rows > 0 {
+				return true
+			}
+		}
+	}
+	return false
 }

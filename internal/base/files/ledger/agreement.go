@@ -1,0 +1,124 @@
+package ledger
+
+import (
+	"context"
+	"math"
+	"slices"
+
+	"fletch/internal/base/plan"
+)
+
+// Lacks returns the entries of a job in another output whose rows this one lacks, or has only from before a repair.
+// key is what Run.Outputs has for this output.
+//
+// Invariant: outputs that share an entry with Agreed had the same runs when it committed. So only later entries are
+// compared, and none if it is the latest in both.
+func (l *Ledger) Lacks(ctx context.Context, r Run, key string, other *Ledger) ([]*Entry, error) {
+	own := l.head.Jobs[r.Job]
+	its, hasRuns := other.head.Jobs[r.Job]
+	if !hasRuns || own.Agreed != 0 && own.Agreed == its.Agreed {
+		return nil, nil
+	}
+	history, err := l.History(ctx)
+	if err != nil {
+		return nil, err
+	}
+	theirs, err := other.History(ctx)
+	if err != nil {
+		return nil, err
+	}
+	c := comparison{ledger: l, other: other, run: r, key: key, entries: map[string]*Entry{}, oldest: math.MaxInt64}
+	for _, e := range history.Entries {
+		c.add(history, e)
+	}
+	var lacked []*Entry
+	for _, e := range slices.Backward(theirs.Present()) {
+		if e.Job != r.Job {
+			continue
+		}
+		if same := c.entries[e.ID()]; same != nil && same.Agreed && e.Agreed && same.Submitted == e.Submitted {
+			if same.Repaired == e.Repaired && slices.Contains(e.Outputs, key) {
+				break
+			}
+		}
+		if lacks, err := c.lacks(e); err != nil {
+			return nil, err
+		} else if lacks {
+			lacked = append(lacked, e)
+		}
+	}
+	return lacked, nil
+}
+
+// comparison looks for the runs of a job in one output.
+type comparison struct {
+	ledger, other *Ledger
+	run           Run
+	key           string
+	entries       map[string]*Entry // the latest of each run, by ID
+	oldest        int64             // the time of the first run whose rows the output has
+	replaced      int64             // the time of the latest run that has replaced all rows
+}
+
+func (c *comparison) add(h *History, e *Entry) {
+	if h.fates[e] == Undone {
+		return
+	}
+	if e.Replaces && !e.compacts() {
+		c.replaced = max(e.Submitted, e.Repaired)
+	}
+	if e.Job == c.run.Job {
+		c.entries[e.ID()] = e
+	}
+	if e.Job == c.run.Job && h.Has(e) {
+		c.oldest = min(c.oldest, e.Submitted)
+	}
+}
+
+func (c *comparison) lacks(e *Entry) (bool, error) {
+	same := c.entries[e.ID()]
+	_, isSkipped := c.ledger.head.Jobs[e.Job].Skips[e.ID()]
+	switch {
+	case max(e.Submitted, e.Repaired) < c.replaced:
+		return false, nil
+	case same != nil:
+		return same.Repaired < e.Repaired, nil
+	case isSkipped, e.Repair == plan.Rebuild && c.oldest < e.Submitted:
+		return true, nil
+	case e.Kind == Full:
+		return c.isOwed(e) && !c.ledger.Manifest.HasLabel(e.Label()), nil
+	}
+	return c.lacksInput(e)
+}
+
+// isOwed reports whether a load was for this output too, or would have been if the job had had it. Commands that each
+// have an output of their own, such as one for each customer, owe each other nothing.
+func (c *comparison) isOwed(e *Entry) bool {
+	isForeign := func(key string) bool { return !slices.Contains(c.run.Outputs, key) }
+	return e.Name != "" && (slices.Contains(e.Outputs, c.key) || !slices.ContainsFunc(e.Outputs, isForeign))
+}
+
+// lacksInput reports whether no run has given the output what an incremental one has read.
+func (c *comparison) lacksInput(e *Entry) (bool, error) {
+	isBehind := func(a plan.Advance) bool {
+		return a.From != a.To && c.ledger.Manifest.Positions[a.Source] != c.other.Manifest.Positions[a.Source]
+	}
+	if slices.ContainsFunc(e.Advances, isBehind) && e.Submitted > c.latest() {
+		return true, nil
+	}
+	p, err := c.ledger.Position(c.run, c.ledger.equivalence(c.run, e.Job))
+	if err != nil {
+		return false, err
+	}
+	read := slices.DeleteFunc(slices.Clone(e.Inputs), func(in Input) bool { return in.Use != Consumed || in.Size == 0 })
+	has, err := p.Has(read)
+	return slices.Contains(has, false), err
+}
+
+// latest returns the time of the job's latest run in the output.
+func (c *comparison) latest() (submitted int64) {
+	for _, e := range c.entries {
+		submitted = max(submitted, e.Submitted)
+	}
+	return submitted
+}

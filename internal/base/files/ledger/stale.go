@@ -1,0 +1,149 @@
+package ledger
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"hash/crc32"
+	"maps"
+	"slices"
+	"strings"
+
+	"fletch/internal/base/files/consumed"
+	"fletch/internal/base/plan"
+)
+
+// Two marks say up to which entry of an upstream output a position is known to have no stale rows: one has its number
+// as the value, and the other its identity. A restore of the reader may bring back stale rows, so it voids both.
+
+func (p *Position) seenMark(what, dir string) consumed.Entry {
+	return mark(what, dir, fmt.Sprint(slices.Sorted(maps.Keys(p.ledger.head.Undone))))
+}
+
+func (e *Entry) identity() uint32 { return crc32.ChecksumIEEE([]byte(e.part(""))) }
+
+// FollowsMark says that a position has consumed parts of an output.
+func FollowsMark(dir string) consumed.Entry { return mark("follows", dir) }
+
+// Follows reports whether the position has consumed parts of an output.
+func (p *Position) Follows(dir string) (bool, error) {
+	at, _, err := p.Index.Find(FollowsMark(dir))
+	return at >= 0, err
+}
+
+// Stale says that an output has rows from parts which their job has since replaced.
+type Stale struct {
+	Upstream string
+	// Redo is the entry that has replaced them, and Readers are the runs to redo. If there are none, only a rebuild helps.
+	Redo    *Entry
+	Readers []Run
+	// Accepted has the marks with which the position keeps the stale rows.
+	Accepted []consumed.Entry
+}
+
+// Replaces reports whether a file may have rows in place of the stale ones.
+func (s *Stale) Replaces(in Input) bool {
+	name, isInside := strings.CutPrefix(in.Name, s.Upstream)
+	return isInside && (s.Redo == nil || s.Redo.part(name) == in.Part)
+}
+
+// SeenMarks returns the marks which say that the position has no stale rows of an output as it is now.
+func (p *Position) SeenMarks(ctx context.Context, upstream *Ledger) (marks []consumed.Entry, _ error) {
+	err := upstream.eachStored(ctx, 0, func(e *Entry) bool {
+		marks = []consumed.Entry{
+			p.seenMark("seen number", upstream.Name).With(uint32(e.Number)), //nolint:gosec // no ledger is that long
+			p.seenMark("seen entry", upstream.Name).With(e.identity()),
+		}
+		return false
+	})
+	return marks, err
+}
+
+// onlyGrew reports whether an output has kept all rows that the position may have read there.
+func (p *Position) onlyGrew(ctx context.Context, upstream *Ledger) (bool, error) {
+	marks := []consumed.Entry{
+		FollowsMark(upstream.Name),
+		p.seenMark("seen number", upstream.Name),
+		p.seenMark("seen entry", upstream.Name),
+	}
+	answers, err := find(p.Index, marks, itself)
+	if err != nil {
+		return false, err
+	}
+	follows, number, identity := answers[0].Found(), int64(answers[1].Value), answers[2].Value
+	// If the job has not seen this directory, it may still know the output under another name.
+	continues := !follows && p.ledger.head.Jobs[p.run.Job].Checked > 0 && !p.ledger.head.Unanchored
+	removes := false
+	err = upstream.eachStored(ctx, max(number-1, 0), func(e *Entry) bool {
+		if e.Number == number {
+			continues = e.identity() == identity
+		} else {
+			removes = e.Repair != "" || e.Replaces && follows
+		}
+		return !removes
+	})
+	return continues && !removes, err
+}
+
+// FindStale compares a position with an output that the job reads. listed are the new files.
+func (p *Position) FindStale(ctx context.Context, upstream *Ledger, listed []Input) ([]*Stale, error) {
+	if p.Index.Len() == 0 || upstream.Manifest.Job == "" {
+		return nil, nil
+	}
+	if grew, err := p.onlyGrew(ctx, upstream); grew || err != nil {
+		return nil, err
+	}
+	u, err := upstream.Upstream(ctx)
+	if err != nil {
+		return nil, err
+	}
+	isGone := func(in Input) bool { return u.writers[in.Name] != nil && !u.Has(u.writers[in.Name]) }
+	if slices.ContainsFunc(listed, isGone) {
+		return nil, fmt.Errorf("%s: %w", u.Name, ErrOutdated)
+	}
+	if err := p.readHistory(ctx); err != nil {
+		return nil, err
+	}
+	var all []*Stale
+	for _, r := range p.readings.All {
+		if r.Entry.IsUntracked() || !u.hasReplaced(r) {
+			continue
+		}
+		accepted := mark("stale", r.Name, r.Version)
+		if at, _, err := p.Index.Find(accepted); err != nil {
+			return nil, err
+		} else if at < 0 {
+			all = u.addStale(all, r, accepted)
+		}
+	}
+	return all, nil
+}
+
+// hasReplaced reports whether a file was a part of the output, whose rows that no longer has.
+func (u *Upstream) hasReplaced(r *Reading) bool {
+	if writer := u.writers[cmp.Or(r.Part, r.Name)]; writer != nil {
+		return !u.Has(writer) && writer.Rows > 0
+	}
+	isLost := func(in Input) bool { return u.Contains(in.Name) && (r.Part != "" || !u.known[in.Name]) }
+	return r.Size > 0 && len(r.Names) > 0 && isLost(r.Names[len(r.Names)-1])
+}
+
+// addStale adds a reading to the stale rows with the same cause.
+func (u *Upstream) addStale(all []*Stale, r *Reading, accepted consumed.Entry) []*Stale {
+	var redo *Entry
+	for _, in := range r.Names {
+		if e := u.Replacement(in.Name); e != nil && e.Repair == plan.Redo && u.fates[e] == Live && r.IsRead() {
+			redo = e
+		}
+	}
+	i := slices.IndexFunc(all, func(s *Stale) bool { return s.Redo == redo })
+	if i < 0 {
+		i, all = len(all), append(all, &Stale{Upstream: u.Name, Redo: redo})
+	}
+	s := all[i]
+	s.Accepted = append(s.Accepted, accepted)
+	if redo != nil {
+		s.Readers = append(s.Readers, r.Entry.Run)
+	}
+	return all
+}

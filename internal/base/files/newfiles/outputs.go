@@ -1,0 +1,160 @@
+package newfiles
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"fletch/fault"
+	"fletch/internal/base/files/ledger"
+)
+
+// checkEvidence stops the job if an output can't tell which files it has.
+func (c *chooser) checkEvidence() error {
+	isFirstRun := true
+	for k := range c.Outputs {
+		o := &c.Outputs[k]
+		isFirstRun = isFirstRun && !o.Extends && len(o.Loads) == 0
+		why := c.whyUnknown(k)
+		switch {
+		case why == "" || c.Reread || c.Partial && o.Damage == nil:
+		case c.Adopt:
+			c.adoptsAll = true
+		default:
+			return fault.Stopf("the job can't tell which files are new for %s, because %s. If it has none of the rows of "+
+				"%s, run the job once with --reread; if it has all of them, run it once with --adopt, after which these "+
+				"files are never read, so first move away any unread ones; otherwise %s",
+				o.Name, why, c.unconsumed(k), c.startOver())
+		}
+	}
+	// The user may know that another program has written the rows of the present files.
+	c.adoptsAll = c.adoptsAll || c.Adopt && isFirstRun && !c.Loads
+	return nil
+}
+
+// whyUnknown says why an output may have the rows of any file. It is empty if its ledger can be trusted.
+func (c *chooser) whyUnknown(output int) string {
+	o := &c.Outputs[output]
+	switch {
+	case o.Damage != nil:
+		return o.Damage.Error()
+	case o.Lost:
+		return "it has lost its list of consumed files"
+	case o.Unrecorded && !o.Upserts:
+		return "it has rows but no list of consumed files"
+	}
+	if o.Unsampled.Count == 0 && len(o.Unconsumed) == 0 {
+		return ""
+	}
+	missing, listed := o.Unsampled.Count, map[string]bool{}
+	for _, f := range c.Files {
+		listed[f.Name] = true
+		if f.Evidence[output].Same && o.Unsampled.Has(f.Input) {
+			missing--
+		}
+	}
+	isListed := func(name string) bool { return listed[name] || c.Lookups[name] }
+	switch gone := slices.DeleteFunc(slices.Clone(o.Unconsumed), isListed); {
+	case missing > 0:
+		return "it has consumed files without recording their content, and the job does not find them all"
+	case len(gone) > 0 && !o.Upserts:
+		return "a run has loaded " + names(gone, namesInErrors) + " without recording the content, and the job does not find that"
+	}
+	return ""
+}
+
+// unconsumed names the listed files that an output's position lacks.
+func (c *chooser) unconsumed(output int) string {
+	var files []string
+	for _, f := range c.Files {
+		if !f.Evidence[output].Consumed {
+			files = append(files, f.Name)
+		}
+	}
+	return cmp.Or(names(files, namesInErrors), "the files that arrive next")
+}
+
+// checkStale stops the job if the outputs have rows from parts that the job upstream has since replaced.
+func (c *chooser) checkStale() error {
+	if len(c.Stale) == 0 {
+		return nil
+	}
+	var readers []ledger.Run
+	for _, s := range c.Stale {
+		readers = append(readers, s.Readers...)
+	}
+	var what, advice string
+	if i := slices.IndexFunc(c.Stale, func(s *ledger.Stale) bool { return s.Redo == nil }); i >= 0 {
+		what = fmt.Sprintf("the outputs have rows from parts of %s, which has been replaced, rebuilt or restored since",
+			c.Stale[i].Upstream)
+		advice = c.startOver()
+	} else {
+		what = fmt.Sprintf("the outputs have rows from parts of %s that a redo has replaced (%v)",
+			c.Stale[0].Upstream, c.Stale[0].Redo.Run)
+		advice = RedoAdvice(readers)
+	}
+	switch {
+	case c.Adopt:
+		c.Warnings = append(c.Warnings, what+": --adopt keeps these rows, and skips the new parts")
+	case c.Reread:
+		c.Warnings = append(c.Warnings, what+": --reread keeps these rows, and also reads the new parts")
+	case c.Loads:
+		return fault.Stopf("%s: if each run is meant to read it, add engine.AllowRereading(DATASET) to the job; "+
+			"otherwise %s", what, advice)
+	default:
+		return fault.Stopf("%s: %s; or run the job once with --adopt, which keeps the outdated rows and skips the new "+
+			"parts; or once with --reread, if these have only new rows", what, advice)
+	}
+	return nil
+}
+
+// undoneFiles has the names and the heads of the files whose rows a restore has removed.
+type undoneFiles map[string]bool
+
+func undoneFilesOf(outputs []Output) undoneFiles {
+	undone := undoneFiles{}
+	for _, o := range outputs {
+		for _, e := range o.Restored {
+			for _, in := range e.Inputs {
+				undone.add(in)
+			}
+		}
+	}
+	return undone
+}
+
+func (u undoneFiles) add(in ledger.Input) {
+	u[in.Name] = true
+	u[in.Head] = in.Head != ""
+}
+
+func (u undoneFiles) has(in ledger.Input) bool { return u[in.Name] || u[in.Head] }
+
+// checkRestored stops an incremental job if a restore has removed rows whose files it does not find.
+func (c *chooser) checkRestored() error {
+	if len(c.undone) == 0 || c.Loads {
+		return nil
+	}
+	listed := undoneFiles{}
+	for _, f := range c.Files {
+		listed.add(f.Input)
+	}
+	for _, o := range c.Outputs {
+		var missing []string
+		var runs []ledger.Run
+		for _, e := range slices.Backward(o.Restored) {
+			for _, in := range e.Inputs {
+				if in.Use == ledger.Consumed && in.Size > 0 && !listed.has(in) {
+					missing, runs = append(missing, in.Name), append(runs, e.Run)
+				}
+			}
+		}
+		if len(missing) > 0 && !c.Adopt {
+			return fault.Stopf("a restore of %s has removed the rows of %s, which the job does not find: put these "+
+				"files back; or %s; or run the job once with --adopt, which gives up their rows",
+				o.Name, names(missing, namesInErrors), RedoAdvice(runs))
+		}
+		c.adopted = append(c.adopted, missing...)
+	}
+	return nil
+}

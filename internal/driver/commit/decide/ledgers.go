@@ -1,0 +1,159 @@
+package decide
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"fletch/fault"
+	"fletch/internal/base/files/ledger"
+	"fletch/internal/base/files/newfiles"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/text/units"
+)
+
+// checkLedgers stops the job if an output that it computes disagrees with its ledger or with another output.
+func (d *decider) checkLedgers() error {
+	for _, n := range d.having(Compute) {
+		v := d.facts.Ledgers[n.ID]
+		if v == nil || n.Replaces() {
+			continue
+		}
+		if err := cmp.Or(d.checkOrder(n, v), d.checkReloaded(n, v)); err != nil {
+			return err
+		}
+		cause, advice := d.disagreement(n, v)
+		switch {
+		case cause == "":
+			d.describeLedger(n, v)
+		case d.graph.Adopt:
+			d.warn("%s: --adopt accepts that", cause)
+		default:
+			return fault.Stopf("%s: %s", cause, advice)
+		}
+	}
+	return nil
+}
+
+// disagreement says why an output may lack rows that the job counts as written, and what the user can do.
+func (d *decider) disagreement(n *plan.Node, v *ledger.View) (cause, advice string) {
+	const adoptAdvice = "; or run the job once with --adopt, after which any missing rows stay missing"
+	path, lacks := n.Sink.Path, d.lacked(v)
+	undone := d.undoneLoads(v)
+	overwrites := func(e *ledger.Entry) bool { return e.Number > v.Since && e.Overwrites() && !e.Rewrites }
+	refresh := slices.IndexFunc(v.Loads, overwrites)
+	switch {
+	case len(lacks) > 0:
+		return fmt.Sprintf("%s lacks the rows of %s, which another output has", path, describeRuns(lacks)),
+			d.catchUp(lacks) + "; " + newfiles.AdoptLagAdvice
+	case len(undone) > 0:
+		return fmt.Sprintf("a restore of %s has undone %s", path, describeRuns(undone)), d.catchUp(undone) + adoptAdvice
+	case !Tracks(d.graph, n):
+		return "", ""
+	case v.Ahead:
+		return fmt.Sprintf("a restore of %s has removed rows whose inputs it has not recorded", path),
+			"undo the restore; or " + d.startOver() + adoptAdvice
+	case v.Recreated:
+		return fmt.Sprintf("%s was recreated since the last run, so its rows may be older than its position", path),
+			"restore its state from the same backup; or " + d.startOver() + adoptAdvice
+	case refresh >= 0 && v.Since > 0 && d.graph.OnlyNew():
+		return fmt.Sprintf("%v has overwritten rows of %s, which keeps the job's position", v.Loads[refresh].Run, path),
+			newfiles.RebuildAdvice + "; or, if it has the rows of all input that the two have read, run the job once " +
+				"with --adopt"
+	}
+	return "", ""
+}
+
+// lacked returns what an output lacks, apart from the run whose commit the job completes.
+func (d *decider) lacked(v *ledger.View) []*ledger.Entry {
+	return slices.DeleteFunc(slices.Clone(v.Lacks), func(e *ledger.Entry) bool {
+		return d.Partial && e.ID() == d.Run.ID()
+	})
+}
+
+// undoneLoads returns the named loads that a restore has undone, apart from the job's own run. No later run would read
+// their input.
+func (d *decider) undoneLoads(v *ledger.View) []*ledger.Entry {
+	return slices.DeleteFunc(slices.Clone(v.Restored), func(e *ledger.Entry) bool {
+		isOwn := e.Name == d.Run.Name
+		return d.graph.OnlyNew() || e.Name == "" || isOwn || len(e.Redoes) > 0 || e.Rows == 0
+	})
+}
+
+func describeRuns(entries []*ledger.Entry) string {
+	var ids []string
+	for _, e := range slices.Backward(entries) {
+		id := "run " + e.ID()
+		if e.Repair != "" {
+			id = fmt.Sprintf("the %s of %s", e.Repair, id)
+		}
+		if !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
+	}
+	return units.List(ids, 3)
+}
+
+// catchUp says how an output gets the rows of some entries.
+func (d *decider) catchUp(entries []*ledger.Entry) string {
+	var lacked []ledger.Run
+	for _, e := range entries {
+		if e.Repair == plan.Rebuild {
+			return newfiles.RebuildAdvice
+		}
+		lacked = append(lacked, e.Run)
+	}
+	return newfiles.RedoAdvice(lacked) + "; or " + d.startOver()
+}
+
+// checkOrder stops a late retry before it upserts. A table spares the partitions of later runs instead.
+func (d *decider) checkOrder(n *plan.Node, v *ledger.View) error {
+	if d.Retries && Upserts(d.graph, n) && v.Submitted > d.Run.Submitted {
+		return fault.Stopf("a later run has written %s since %v began, and this one would overwrite its values: to do "+
+			"that, give this run a new name (--id); otherwise %s", n.Sink.Path, d.Run, abandonAdvice(d.own))
+	}
+	return nil
+}
+
+// Upserts reports whether a load overwrites the rows of a database by their keys.
+func Upserts(g *plan.Graph, sink *plan.Node) bool {
+	return !g.OnlyNew() && sink.Connector != nil && sink.Connector.Effect == plan.Upserts && !sink.WritesTable()
+}
+
+// checkReloaded stops a named load that would append rows of a table or a connector which the job has read before.
+func (d *decider) checkReloaded(n *plan.Node, v *ledger.View) error {
+	if !Tracks(d.graph, n) || d.spec.Reread || d.Partial || len(d.facts.Reloaded) == 0 {
+		return nil
+	}
+	if v.Lost {
+		return fault.Stopf("%s has lost the names of its runs: if it does not have the rows of %v yet, run the job once "+
+			"with --reread", n.Sink.Path, d.Run)
+	}
+	for _, name := range d.facts.Reloaded {
+		hasLoaded := func(e *ledger.Entry) bool {
+			_, read := e.Range(name)
+			return read && e.Job == d.graph.Job
+		}
+		if d.hasPosition(v, name) || slices.ContainsFunc(v.Loads, hasLoaded) {
+			return fault.Stopf("an earlier run has read %s, so %s may have its rows: %s; or read only its new rows; or run "+
+				"the job once with --reread, which appends any such rows a second time",
+				name, n.Sink.Path, newfiles.RereadingAdvice)
+		}
+	}
+	return nil
+}
+
+func (d *decider) hasPosition(v *ledger.View, source string) bool {
+	return ownerOf(v, source) == d.graph.Job || v.Positions[d.ownKey(source)] != ""
+}
+
+// describeLedger tells the user what other programs have done to an output.
+func (d *decider) describeLedger(n *plan.Node, v *ledger.View) {
+	switch {
+	case len(v.Restored) > 0 && d.graph.OnlyNew():
+		d.warn("a restore of %s has undone %s: the job reads the input again whose rows are missing",
+			n.Sink.Path, describeRuns(v.Restored))
+	case v.Truncated:
+		d.warn("%s is empty, although earlier runs have written rows there: they are not written again", n.Sink.Path)
+	}
+}
