@@ -14,7 +14,7 @@ const (
 	UnknownContents = plan.UnknownContents // the sink can't tell, or not quickly
 	NoRecords       = plan.NoRecords
 	SomeRecords     = plan.SomeRecords
-	ReplacedRecords = plan.ReplacedRecords // some, but the destination was replaced since a value last changed
+	ReplacedRecords = plan.ReplacedRecords // the values are of a destination that was replaced since the last CommitWith
 )
 
 // audit returns the value of a key and the destination's contents. Another job may commit between the calls. In this

@@ -11,9 +11,13 @@ import (
 type Redo struct {
 	// All says that it replaces all records of the destination. Otherwise it replaces those of Run.
 	All bool
+	// ErasesOthers says that the user gives up the records that no run has written (--adopt). Otherwise the sink must
+	// refuse to remove or overwrite them.
+	ErasesOthers bool
 	// Run is Change.Run.
 	Run string
-	// Records is how many the run has written. It is zero if the destination lacks the run.
+	// Records is how many the run has written. It is zero if the destination lacks the run. With All, it counts those
+	// of all runs, so a destination that has more has records of other programs.
 	Records int64
 	// Later are the runs that began after this one. A sink that upserts keeps their records.
 	Later []string
@@ -24,7 +28,7 @@ func (s *Sink[T, R]) stepsFor(steps exec.Connector, c plan.RunCommit) *exec.Conn
 	run := plan.RunTag(c.Job, c.Run)
 	var redo *Redo
 	if r := c.Removal; r != nil && s.CheckRedo != nil {
-		redo = &Redo{All: r.All, Run: run, Records: r.Rows, Later: r.Later}
+		redo = &Redo{All: r.All, ErasesOthers: r.ErasesOthers, Run: run, Records: r.Rows, Later: r.Later}
 		steps.CheckRemoval = func(ctx context.Context, id string, texts []string) error {
 			receipts, err := decodeReceipts[R](texts)
 			if err != nil {

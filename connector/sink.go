@@ -71,15 +71,15 @@ type Sink[T, R any] struct {
 	// CommitWith is Commit and Save in one atomic action. It need not recognise a repeated call, whose change is in conflict.
 	CommitWith func(ctx context.Context, id string, receipts []R, change Change) error
 
-	// Contents says whether the destination has committed records, so that a job can warn if they don't match the
+	// Contents says whether the destination has committed records, so that a job can stop if they don't match the
 	// stored values. It changes nothing, and returns UnknownContents if it would have to wait or lacks a permission.
 	// Contents may be nil, and is called only if the sink has Load.
 	Contents func(ctx context.Context) (Contents, error)
 
 	// CheckRedo says that CommitWith honours Change.Redo. It returns a Permanent error if the result would not be exact,
-	// as when some of the run's records were deleted, and changes nothing. It is called before the job begins, without
-	// an id and receipts, and again before any output is committed. CommitWith must repeat the check. If CheckRedo is
-	// nil, a run that has appended or upserted records here can't be redone.
+	// as when some of the run's records were deleted, or those of other programs would be lost. It changes nothing. It
+	// is called before the job begins, without an id and receipts, and again before any output is committed. CommitWith
+	// must repeat the check. If CheckRedo is nil, a run that has appended or upserted records here can't be redone.
 	CheckRedo func(ctx context.Context, id string, receipts []R, redo Redo) error
 
 	// Renew is called after Begin, and then several times in each term of the lease until the job ends. It lets a sink find what dead jobs have

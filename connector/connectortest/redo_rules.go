@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"fletch/connector"
+	"fletch/fault"
 )
 
 func redoRules[T, R any]() []rule[*sinkJob[T, R]] {
@@ -15,6 +16,9 @@ func redoRules[T, R any]() []rule[*sinkJob[T, R]] {
 			"with each record, also in a redo. CheckRedo changes nothing, nor does a call in conflict.", (*job).redo},
 		{"catching up", "If Redo.Records is zero, the destination lacks the run. Commit its records.", (*job).catchUp},
 		{"rebuild", "With Redo.All, CommitWith removes all earlier records, with any Effect.", (*job).rebuild},
+		{"others' records", "If a rebuild would remove records that no run has written, CheckRedo and CommitWith " +
+			"return a Permanent error, unless Redo.ErasesOthers is set. Redo.Records counts those of all runs.",
+			(*job).othersRecords},
 	}
 }
 
@@ -83,8 +87,38 @@ func (j *sinkJob[T, R]) catchUp() {
 }
 
 func (j *sinkJob[T, R]) rebuild() {
-	j.other().complete()
 	j.commitRun(firstRun, j.tasks[0], nil)
-	j.commitRun(secondRun, j.tasks[1], &connector.Redo{All: true, Run: secondRun})
+	j.commitRun(secondRun, j.tasks[1], &connector.Redo{All: true, Run: secondRun, Records: int64(len(j.tasks[0]))})
 	j.expect("after a rebuild", bagOf(j.tasks[1]))
+}
+
+func (j *sinkJob[T, R]) othersRecords() {
+	j.other().complete()
+	redo := connector.Redo{All: true, Run: secondRun, Records: int64(len(j.tasks[0]))}
+	if j.commitRun(firstRun, j.tasks[0], nil) != connector.Replaces {
+		j.refusesRedo(redo)
+	}
+	redo.ErasesOthers = true
+	j.commitRun(secondRun, j.tasks[1], &redo)
+	j.expect("after a rebuild with ErasesOthers", bagOf(j.tasks[1]))
+}
+
+func (j *sinkJob[T, R]) refusesRedo(redo connector.Redo) {
+	old := string(j.load(stateKey))
+	c := change(old, old+"x")
+	c.Run = redo.Run
+	c.Redo = &redo
+	j.stage()
+	refuses := func(what string, s step[T, R]) {
+		j.unchanged(what, func() {
+			if err := j.call(j.t.Context(), what, s)[0]; err == nil || fault.ClassOf(err) != fault.Permanent {
+				j.failf("%s has returned %v, not a Permanent error", what, err)
+			}
+		})
+	}
+	refuses("CheckRedo", func(ctx context.Context, s connector.Sink[T, R]) error {
+		return s.CheckRedo(ctx, j.id, j.receipts, redo)
+	})
+	refuses("CommitWith", j.commitWith(c))
+	j.clean()
 }

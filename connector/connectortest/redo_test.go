@@ -17,9 +17,18 @@ func (d *database) checkRedo(ctx context.Context, _ string, _ []string, redo con
 			d.remove(redo)
 		case d.bug == "refuses a missing run" && redo.Records == 0 && !redo.All:
 			return errors.New("no such run")
+		case d.bug != "overlooks others' rows in the check":
+			return d.checkOthers(&redo)
 		}
 		return nil
 	})
+}
+
+func (d *database) checkOthers(redo *connector.Redo) error {
+	if redo != nil && redo.All && !redo.ErasesOthers && int64(len(d.rows)) > redo.Records {
+		return connector.Permanent(errors.New("other programs have added rows"))
+	}
+	return nil
 }
 
 func (d *database) remove(redo connector.Redo) {
@@ -49,7 +58,9 @@ func TestBrokenRedo(t *testing.T) {
 		{"compares prefixes", "redo", "after a redo: 2 missing"},
 		{"stores no run in a redo", "redo", "without records: 2 unexpected"},
 		{"refuses a missing run", "catching up", "CheckRedo has failed"},
-		{"keeps rows without a run", "rebuild", "after a rebuild: 2 unexpected"},
+		{"keeps rows without a run", "others' records", "with ErasesOthers: 2 unexpected"},
+		{"overlooks others' rows in the check", "others' records", "CheckRedo has returned <nil>"},
+		{"overlooks others' rows in the commit", "others' records", "CommitWith has returned <nil>"},
 	} {
 		t.Run(c.bug, func(t *testing.T) {
 			expectFailure(t, c.rule, c.text, func(run runner) {

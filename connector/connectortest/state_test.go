@@ -255,6 +255,9 @@ func (d *database) commitWith(ctx context.Context, id string, receipts []string,
 		if d.bug == "commits all attempts" {
 			receipts = slices.Collect(maps.Keys(d.jobs[id].attempts))
 		}
+		if err := d.checkOthers(c.Redo); err != nil && d.bug != "overlooks others' rows in the commit" {
+			return err
+		}
 		d.assign(rows, c)
 		if err := d.commit(id, receipts); err != nil && d.bug != "checks the receipts early" {
 			return err

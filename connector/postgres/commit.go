@@ -52,7 +52,7 @@ func (s *sink) commit(ctx context.Context, id string, receipts []receipt, change
 		if err != nil || to == nil {
 			return err
 		}
-		return to.storeTally(ctx, tx)
+		return to.storeRun(ctx, tx, change.Key != "")
 	})
 	if locked, ok := errors.AsType[*lockError](err); ok && locked.by != nil {
 		s.blocked.CompareAndSwap(nil, &blockedCommit{locked.by, errors.New(err.Error()), time.Now().Add(max(time.Minute, 10*time.Since(began)))})
@@ -185,18 +185,59 @@ func (t *target) move(ctx context.Context, tx session, records winners) error {
 
 // remove deletes the rows that the records replace.
 func (t *target) remove(ctx context.Context, tx session, records winners) error {
+	if t.repair == nil && !t.replace {
+		return nil
+	}
 	if t.redo != nil {
-		if err := t.removeRun(ctx, tx, records); err != nil {
+		if err := t.checkRepairable(ctx, tx); err != nil {
 			return err
 		}
 	}
-	if !t.replace {
-		return nil
-	}
 	// Without the lock, two jobs would not see each other's rows, and both would stay. TRUNCATE would wait for all
 	// readers, including this job's holder, and show older snapshots an empty table.
-	if _, err := tx.Exec(ctx, "LOCK TABLE "+t.name+" IN SHARE ROW EXCLUSIVE MODE; DELETE FROM "+t.name); err != nil {
+	if _, err := tx.Exec(ctx, "LOCK TABLE "+t.name+" IN SHARE ROW EXCLUSIVE MODE"); err != nil {
+		return err
+	}
+	if err := t.checkOthers(ctx, tx); err != nil {
+		return err
+	}
+	if err := t.removeRun(ctx, tx, records); err != nil || !t.replace {
+		return err
+	}
+	if _, err := tx.Exec(ctx, "DELETE FROM "+t.name); err != nil {
 		return err
 	}
 	return t.checkEmptied(ctx, tx)
+}
+
+// storeRun notes in the state table which rows the commit has written. It follows the engine's change, which creates
+// that table. Without it, there is no run to repair.
+func (t *target) storeRun(ctx context.Context, tx session, hasChange bool) error {
+	if !hasChange && !t.keepsTally() {
+		return nil
+	}
+	if err := lockName(ctx, tx, fmt.Sprint(statePrefix, t.oid)); err != nil {
+		return err
+	}
+	s, err := findState(ctx, tx, t.table, false)
+	if err != nil || s.target == 0 {
+		return err
+	}
+	var obsolete []string // prefixes of keys
+	if hasChange {
+		obsolete = append(obsolete, replacedKey)
+	}
+	if t.replace {
+		obsolete = append(obsolete, tallyPrefix, commitPrefix)
+	}
+	if _, err := tx.Exec(ctx, "DELETE FROM "+s.name+" WHERE key ^@ ANY ($1)", obsolete); err != nil {
+		return err
+	}
+	if t.run != "" {
+		err = s.recordCommit(ctx, tx)
+	}
+	if err != nil || !t.keepsTally() {
+		return err
+	}
+	return s.addTally(ctx, tx, t.changes)
 }

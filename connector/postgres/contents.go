@@ -6,14 +6,22 @@ import (
 	"fletch/connector"
 )
 
-// limitProbe keeps a query that only serves a warning from delaying the job. Finding one row can be slow, because the
-// server scans past deleted ones until they are vacuumed.
+// limitProbe keeps the search for a row from delaying the job. It can be slow, because the server
+// scans past deleted ones until they are vacuumed.
 const limitProbe = "SET LOCAL lock_timeout = '1ms'; SET LOCAL statement_timeout = '1s'"
 
 func (s *sink) contents(ctx context.Context) (contents connector.Contents, err error) {
-	err = s.transact(ctx, 0, func(tx session) error {
+	err = s.step(ctx, func(tx session) error {
 		to, err := findTable(ctx, tx, s.table)
 		if err != nil {
+			return err
+		}
+		found, err := findState(ctx, tx, to, false)
+		if err != nil {
+			return err
+		}
+		if inherited, err := found.isInherited(ctx, tx); inherited || err != nil {
+			contents = connector.ReplacedRecords
 			return err
 		}
 		if _, err := tx.Exec(ctx, "SAVEPOINT probe; "+limitProbe); err != nil {
@@ -23,13 +31,7 @@ func (s *sink) contents(ctx context.Context) (contents connector.Contents, err e
 		if contents, err = to.contents(ctx, tx); err != nil && code(err) == "" {
 			return err
 		}
-		if _, err := tx.Exec(ctx, "ROLLBACK TO probe"); err != nil || contents != connector.SomeRecords {
-			return err
-		}
-		found, err := findState(ctx, tx, to, false)
-		if found.target != 0 && found.target != to.oid {
-			contents = connector.ReplacedRecords
-		}
+		_, err = tx.Exec(ctx, "ROLLBACK TO probe")
 		return err
 	})
 	return contents, err

@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"fletch/connector"
+	"fletch/fault"
 )
 
 // The SQLSTATE classes and codes that get a treatment of their own.
@@ -85,3 +86,6 @@ func (r refusal) Unwrap() error { return r.error }
 func refuse(format string, args ...any) error {
 	return connector.Permanent(refusal{fmt.Errorf(format, args...)})
 }
+
+// stopf returns the refusal of a commit whose rows might not be right.
+func stopf(format string, args ...any) error { return fault.Stop(refusal{fmt.Errorf(format, args...)}) }

@@ -13,6 +13,7 @@ func (s *sink) findTargetOf(ctx context.Context, tx session, run string, redo *c
 		return nil, err
 	}
 	to.run, to.changes = escapeRun(run), tally{}
+	to.repair = redo
 	switch {
 	case redo == nil:
 	case redo.All:
@@ -31,6 +32,9 @@ func (s *sink) checkRedo(ctx context.Context, id string, receipts []receipt, red
 			return err
 		}
 		if err := to.checkRepairable(ctx, tx); err != nil {
+			return err
+		}
+		if err := to.checkOthers(ctx, tx); err != nil {
 			return err
 		}
 		if len(receipts) == 0 {
@@ -57,7 +61,7 @@ func (s *sink) checkRedo(ctx context.Context, id string, receipts []receipt, red
 // checkRepairable checks the options and privileges that a repair needs.
 func (t *target) checkRepairable(ctx context.Context, tx session) error {
 	if t.redo != nil && !t.replace && t.runColumn == "" {
-		return refuse("%s does not say which run has written a row: add a text column, and name it with the option "+
+		return stopf("%s does not say which run has written a row: add a text column, and name it with the option "+
 			"postgres.RunColumn, so that future runs can be redone", t.name)
 	}
 	if t.redo != nil {
@@ -99,7 +103,7 @@ func (t *target) checkPrivilege(ctx context.Context, tx session, command, policy
 // are not yet staged.
 func (t *target) checkExact(ctx context.Context, tx session, records *winners) (obsolete int64, err error) {
 	if t.redo == nil {
-		return 0, nil
+		return 0, t.checkCatchUp(ctx, tx, records)
 	}
 	if t.keys != nil {
 		if obsolete, err = t.checkUpsert(ctx, tx, records); err != nil || obsolete == 0 {
@@ -114,31 +118,27 @@ func (t *target) checkExact(ctx context.Context, tx session, records *winners) (
 	switch err := tx.QueryRow(ctx, "SELECT count(*)"+rows).Scan(&obsolete); {
 	case err != nil || obsolete == t.redo.Records:
 		return obsolete, err
+	case obsolete > t.redo.Records && t.replace && t.repair.ErasesOthers:
+		return obsolete, nil
 	case obsolete > t.redo.Records:
 		return 0, t.errSurplus(obsolete, t.redo.Records)
 	case t.replace:
-		return 0, refuse("%s has %d of the run's %d rows, so deleted rows would return",
+		return 0, stopf("%s has %d of the run's %d rows, so deleted rows would return",
 			t.name, obsolete, t.redo.Records)
 	}
-	return 0, refuse("%s has %d of the run's %d rows: the others were deleted and would return, or were written "+
+	return 0, stopf("%s has %d of the run's %d rows: the others were deleted and would return, or were written "+
 		"without RunColumn", t.name, obsolete, t.redo.Records)
 }
 
 func (t *target) errSurplus(found, written int64) error {
-	return refuse("%d rows of %s count as the run's, but it has written only %d, so another writer's would be lost",
+	return stopf("%d rows of %s count as the run's, but it has written only %d, so another writer's would be lost",
 		found, t.name, written)
 }
 
-// removeRun checks a redo under a lock, and deletes the rows of the run that no record updates.
+// removeRun checks a redo, and deletes the rows of the run that no record updates. The table must be locked.
 func (t *target) removeRun(ctx context.Context, tx session, records winners) error {
-	if err := t.checkRepairable(ctx, tx); err != nil {
-		return err
-	}
-	if _, err := tx.Exec(ctx, "LOCK TABLE "+t.name+" IN SHARE ROW EXCLUSIVE MODE"); err != nil {
-		return err
-	}
 	obsolete, err := t.checkExact(ctx, tx, &records)
-	if err != nil {
+	if err != nil || t.redo == nil {
 		return err
 	}
 	t.changes.add(t.run, counts{Records: -t.redo.Records, Unshared: -obsolete})

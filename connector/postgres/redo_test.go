@@ -22,6 +22,7 @@ type pipeline struct {
 	writer  string // the job's URL
 	options []WriteOption
 	runs    [][]event
+	adopt   bool
 }
 
 func newPipeline(t *testing.T, options ...WriteOption) *pipeline {
@@ -64,7 +65,7 @@ func (p *pipeline) night(records ...event) {
 }
 
 func (p *pipeline) redoOf(run int) *connector.Redo {
-	redo := &connector.Redo{Run: runTag(run), Records: int64(len(p.runs[run]))}
+	redo := &connector.Redo{Run: runTag(run), Records: int64(len(p.runs[run])), ErasesOthers: p.adopt}
 	for later := run + 1; later < len(p.runs); later++ {
 		redo.Later = append(redo.Later, runTag(later))
 	}
@@ -82,7 +83,9 @@ func (p *pipeline) redo(run int, records ...event) error {
 
 func (p *pipeline) rebuild(records ...event) error {
 	p.t.Helper()
-	err := commitRun(p, runTag(0), &connector.Redo{All: true, Run: runTag(0)}, records...)
+	written := int64(len(slices.Concat(p.runs...)))
+	redo := &connector.Redo{All: true, Run: runTag(0), Records: written, ErasesOthers: p.adopt}
+	err := commitRun(p, runTag(0), redo, records...)
 	if err == nil {
 		p.runs = [][]event{records}
 	}
@@ -199,6 +202,8 @@ func TestRedoUpsertAfterOtherWriters(t *testing.T) {
 	refused(t, p.redo(2, p.runs[2]...), "overwritten outside of a run")
 	p.has("2|d|job/0 4|unnamed|")
 
+	stopped(t, p.rebuild(), "erase 1 row ")
+	p.adopt = true
 	refused(t, p.rebuild(event{1, 0, "f"}, event{1, 0, "g"}), "such as (1)")
 	must(t, p.rebuild(event{1, 0, "f"}))
 	must(t, p.redo(0, event{5, 0, "g"}))

@@ -36,22 +36,23 @@ func (t *target) checkUpsert(ctx context.Context, tx session, records *winners) 
 	withdrawn, gained := compareRun(found[t.run], matches)
 	switch {
 	case withdrawn.Shared > 0:
-		return 0, refuse("the redo drops, or lowers the version of, %d of the run's rows in %s that have overwritten "+
+		return 0, stopf("the redo drops, or lowers the version of, %d of the run's rows in %s that have overwritten "+
 			"or won against other values, which it can't bring back", withdrawn.Shared, t.name)
 	case gained > 0 && t.redo.Records > 0 && mayLackKeys(t.run, expected, found):
-		return 0, refuse("rows of %s were deleted, or overwritten outside of a run, and may return: the run has no "+
+		return 0, stopf("rows of %s were deleted, or overwritten outside of a run, and may return: the run has no "+
 			"row there for %d of the records that the redo would write", t.name, gained)
-	case withdrawn.Unshared > 0:
-		return withdrawn.Unshared, t.checkPrivilege(ctx, tx, "DELETE", policyDelete)
 	}
-	return 0, nil
+	if err := t.checkOverwritten(matches); err != nil || withdrawn.Unshared <= 0 {
+		return 0, err
+	}
+	return withdrawn.Unshared, t.checkPrivilege(ctx, tx, "DELETE", policyDelete)
 }
 
 // checkStamped fails unless the stamps tell apart the rows of the run, of earlier ones and of later ones.
 func (t *target) checkStamped(expected, found tally) error {
 	switch own := expected[t.run]; {
 	case own.Records < t.redo.Records:
-		return refuse("the run has written %s without Upsert and RunColumn, so its rows are unknown", t.name)
+		return stopf("the run has written %s without Upsert and RunColumn, so its rows are unknown", t.name)
 	case own.Records > t.redo.Records:
 		return t.errSurplus(own.Records, t.redo.Records)
 	case found[t.run].rows() > own.rows():
@@ -59,7 +60,7 @@ func (t *target) checkStamped(expected, found tally) error {
 	}
 	for _, run := range t.redo.Later {
 		if _, ok := expected[run]; !ok {
-			return refuse("the later run %s has written %s without Upsert and RunColumn, so its rows are unknown",
+			return stopf("the later run %s has written %s without Upsert and RunColumn, so its rows are unknown",
 				run, t.name)
 		}
 	}
@@ -74,7 +75,7 @@ func (t *target) checkNullKeys(ctx context.Context, tx session) error {
 		SELECT EXISTS (SELECT FROM pg_index i WHERE indrelid = $1 AND to_jsonb(i) ->> 'indnullsnotdistinct' = 'true')
 			AND EXISTS (SELECT FROM `+t.name+` WHERE `+t.hasNullKey()+`)`, t.oid).Scan(&ambiguous)
 	if err == nil && ambiguous {
-		return refuse("%s has keys with a NULL under NULLS NOT DISTINCT, whose runs RunColumn does not track", t.name)
+		return stopf("%s has keys with a NULL under NULLS NOT DISTINCT, whose runs RunColumn does not track", t.name)
 	}
 	return err
 }

@@ -48,6 +48,10 @@ func TestStateAfterRestore(t *testing.T) {
 				}
 				expectContents(t, restored.url, contents)
 				must(t, savePosition(t, restored.url, "items", want, "c"))
+				expectContents(t, restored.url, contents)
+				must(t, stage(t, restored.url, items(2, 2)).commit())
+				expectContents(t, restored.url, contents)
+				must(t, stage(t, restored.url, nil).commitWith("c", "d"))
 				expectContents(t, restored.url, connector.SomeRecords)
 			}
 		})

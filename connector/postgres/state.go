@@ -110,14 +110,16 @@ func (s state) remove(ctx context.Context, tx session, key string) error {
 	if s.name == "" {
 		return nil
 	}
-	if _, err := tx.Exec(ctx, "DELETE FROM "+s.name+" WHERE key = $1", key); err != nil || !s.owned {
+	isLast := "NOT EXISTS (SELECT FROM " + s.name + " WHERE key NOT IN ($1, $2))"
+	_, err := tx.Exec(ctx, "DELETE FROM "+s.name+" WHERE key = $1 OR key = $2 AND "+isLast, key, replacedKey)
+	if err != nil || !s.owned {
 		return err
 	}
 	var needed bool
 	if err := tx.QueryRow(ctx, "SELECT EXISTS (SELECT FROM "+s.name+") OR "+isPublished, s.name).Scan(&needed); err != nil || needed {
 		return err
 	}
-	_, err := tx.Exec(ctx, "SAVEPOINT dropping; DROP TABLE "+s.name)
+	_, err = tx.Exec(ctx, "SAVEPOINT dropping; DROP TABLE "+s.name)
 	if code(err) != "" {
 		_, err = tx.Exec(ctx, "ROLLBACK TO dropping")
 	}

@@ -36,6 +36,10 @@ const (
 	statePrefix  = "fletch_state_"
 	stateComment = "The state of Fletch for " // and the target's name
 
+	// replacedKey has a value from the time when a table takes over another one's state until a commit changes that
+	// state. So saving the record of a job that then stops does not hide the replacement from the next job.
+	replacedKey = "replaced:"
+
 	// stateStem is the start of the name of a table that was created for the target whose OID is $1. After a rename of the target, that is all
 	// that other roles can go by. A restored database reuses OIDs, but usually has another one itself.
 	stateStem = "(SELECT '" + statePrefix + "' || oid || '_' || $1::oid || '_' FROM pg_database WHERE datname = current_database())"
@@ -141,6 +145,17 @@ func (t table) isEmpty(ctx context.Context, tx session, earlier stateTable) (emp
 	return contents == connector.NoRecords, nil
 }
 
+func (s state) isOfAnotherTable() bool { return s.target != 0 && s.target != s.of.oid }
+
+// isInherited reports whether the engine's values describe the rows of a table that the target has replaced.
+func (s state) isInherited(ctx context.Context, tx session) (bool, error) {
+	if s.isOfAnotherTable() {
+		return true, nil
+	}
+	mark, err := s.read(ctx, tx, "value", replacedKey)
+	return len(mark) > 0, err
+}
+
 // settle stores what the search has concluded, so that it still holds when the target has other rows or another name.
 func (s state) settle(ctx context.Context, tx session) error {
 	var statements []string
@@ -151,8 +166,11 @@ func (s state) settle(ctx context.Context, tx session) error {
 			statements = append(statements, commentOn(t.name, ""))
 		}
 	}
-	if s.target != 0 && s.target != s.of.oid {
-		statements = append(statements, fmt.Sprintf("UPDATE %s SET target = %d::oid", s.name, s.of.oid))
+	if s.isOfAnotherTable() {
+		statements = append(statements, fmt.Sprintf(`
+			UPDATE %[1]s SET target = %[2]d::oid;
+			INSERT INTO %[1]s (key, value, target) VALUES (%[3]s, 'true', %[2]d::oid) ON CONFLICT (key) DO NOTHING`,
+			s.name, s.of.oid, literal(replacedKey)))
 	}
 	if s.owned && !s.named {
 		statements = append(statements, commentOn(s.name, stateComment+s.of.name))

@@ -77,27 +77,6 @@ func (s state) readTally(ctx context.Context, tx session, condition string, arg 
 	return stored, nil
 }
 
-// storeTally adds the commit's changes to the tally. It follows the engine's change, which creates the state table.
-// Without that table, there is no run to redo.
-func (t *target) storeTally(ctx context.Context, tx session) error {
-	if !t.keepsTally() {
-		return nil
-	}
-	if err := lockName(ctx, tx, fmt.Sprint(statePrefix, t.oid)); err != nil {
-		return err
-	}
-	s, err := findState(ctx, tx, t.table, false)
-	if err != nil || s.target == 0 {
-		return err
-	}
-	if t.replace {
-		if _, err := tx.Exec(ctx, "DELETE FROM "+s.name+" WHERE starts_with(key, $1)", tallyPrefix); err != nil {
-			return err
-		}
-	}
-	return s.addTally(ctx, tx, t.changes)
-}
-
 func (s state) addTally(ctx context.Context, tx session, changes tally) error {
 	runs := slices.Collect(maps.Keys(changes))
 	keys := each(runs, func(run string) string { return tallyPrefix + run })

@@ -22,6 +22,7 @@ type target struct {
 
 	// These describe one commit. For a rebuild, replace is set.
 	run     string          // empty if there is none
+	repair  *connector.Redo // nil for an ordinary run
 	redo    *connector.Redo // nil unless the commit must tell the rows of some runs from the others
 	changes tally
 }

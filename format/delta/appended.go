@@ -181,10 +181,7 @@ type effect struct {
 
 func (e *effect) commit() table.Commit {
 	version, adds, removes := fmt.Sprint("version ", e.version), len(e.added) > 0, len(e.removed) > 0
-	c := table.Commit{Name: version, Later: e.later, Added: e.added, Removed: e.removed}
-	if e.info.Operation != "" {
-		c.Name += fmt.Sprintf(" (%.50s)", e.info.Operation)
-	}
+	c := table.Commit{Name: e.info.name(e.version), Later: e.later, Added: e.added, Removed: e.removed}
 	// Rows that replace a file, or that RESTORE brings back, may have been read before.
 	repeats := adds && (removes || e.info.Operation == "RESTORE")
 	switch p := e.info.OperationParameters; {

@@ -7,30 +7,26 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strings"
 
 	"fletch/format/internal/table"
 	"fletch/format/internal/tablesink"
 )
 
-func (h head) Find(ctx context.Context, names tablesink.Names) (map[string]tablesink.LiveFile, error) {
-	found, times := map[string]tablesink.LiveFile{}, newSurvey(h.snapshot).times
-	return found, h.segment.replay(ctx, nil, func(a *fileAction) error {
-		name := path.Base(a.Path)
-		if !names[name] {
-			return nil
-		}
+func (h head) LiveFiles(ctx context.Context) (files []tablesink.LiveFile, _ error) {
+	times := newSurvey(h.snapshot).times
+	err := h.segment.replay(ctx, nil, func(a *fileAction) error {
 		constants, _ := times.constants(a)
 		var values []table.Value
 		for _, c := range constants {
 			values = append(values, c.Value)
 		}
-		found[strings.Clone(name)] = tablesink.LiveFile{
-			Partition:  table.Key(values),
-			HasDeletes: a.DeletionVector != nil,
-		}
-		return nil
+		location, err := locate(h.log.store.Root, a.Path)
+		files = append(files, tablesink.LiveFile{
+			Location: location, Partition: table.Key(values), HasDeletes: a.DeletionVector != nil,
+		})
+		return err
 	})
+	return files, err
 }
 
 // replaces reports whether the commit removes the rows of a file.

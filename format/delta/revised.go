@@ -3,6 +3,7 @@ package delta
 import (
 	"context"
 
+	"fletch/fault"
 	"fletch/format/internal/table"
 )
 
@@ -13,7 +14,7 @@ func (s *snapshot) revised(ctx context.Context) (*table.Snapshot, error) {
 		return nil, err
 	}
 	if latest.tableID != s.tableID {
-		return nil, table.Errorf("the run has read %s, but the table was replaced since", s)
+		return nil, fault.Stopf("the run has read %s, but the table was replaced since", s)
 	}
 	scan := func(ctx context.Context, out *table.Scan) error {
 		scanner := newScanner(latest, out)

@@ -1,7 +1,6 @@
 package iceberg
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -104,7 +103,7 @@ func (s *scan) commits(ctx context.Context, since snapshotID, when time.Time) (c
 
 func (s *scan) describeCommit(ctx context.Context, c *commit, withFiles bool) (out table.Commit, err error) {
 	version := fmt.Sprint("snapshot ", c.ID)
-	out.Name = fmt.Sprintf("%s (%s)", version, cmp.Or(c.Summary.Operation, "unknown operation"))
+	out.Name = c.name()
 	if c.Summary.Operation == "replace" {
 		out.Effect = table.Compacts
 	} else if err := s.inspect(ctx, c); err != nil {

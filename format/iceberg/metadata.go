@@ -101,6 +101,11 @@ type snapshot struct {
 	}
 }
 
+// name returns a text such as "snapshot 7 (append)".
+func (s *snapshot) name() string {
+	return fmt.Sprintf("snapshot %d (%.50s)", s.ID, cmp.Or(s.Summary.Operation, "unknown operation"))
+}
+
 // snapshotID is a long. A writer that takes it for unsigned gets the long with the same bits.
 type snapshotID int64
 

@@ -17,20 +17,17 @@ import (
 // maxRewrites is how many manifests are in memory at once.
 const maxRewrites = 8
 
-func (h *head) Find(ctx context.Context, names tablesink.Names) (map[string]tablesink.LiveFile, error) {
+func (h *head) LiveFiles(ctx context.Context) (files []tablesink.LiveFile, _ error) {
 	list, err := h.manifests(ctx, h.snapshot)
 	if err != nil {
 		return nil, err
 	}
-	found := map[string]tablesink.LiveFile{}
-	return found, h.eachDataFile(ctx, list, list, func(f *contentFile, hasDeletes bool) {
-		if name := path.Base(f.Location); names[name] {
-			found[strings.Clone(name)] = tablesink.LiveFile{
-				Partition:  table.Key(f.partition.values),
-				HasDeletes: hasDeletes || found[name].HasDeletes, // a file can be added twice
-			}
-		}
+	err = h.eachDataFile(ctx, list, list, func(f *contentFile, hasDeletes bool) {
+		files = append(files, tablesink.LiveFile{
+			Location: strings.Clone(f.Location), Partition: table.Key(f.partition.values), HasDeletes: hasDeletes,
+		})
 	})
+	return files, err
 }
 
 // replaces reports whether the commit may remove rows that an entry concerns.

@@ -6,7 +6,6 @@ import (
 	"fletch/engine"
 	"fletch/engine/exec"
 	"fletch/format/internal/table"
-	"fletch/format/internal/tablesink"
 )
 
 // Deletes that may apply to a file prevent the redo of its writer, and that of its readers.
@@ -34,7 +33,7 @@ func TestDeletesPreventRedos(t *testing.T) {
 			l.commit("delete", data, l.manifest(spec, c.deletes))
 
 			h := &head{scan: newScan(must(selection{}.view([]byte(l.text()), "")), new(table.Scan))}
-			if found := must(h.Find(t.Context(), tablesink.Names{"rows": true})); found["rows"].HasDeletes != c.applies {
+			if found := must(h.LiveFiles(t.Context())); found[0].HasDeletes != c.applies {
 				t.Errorf("the writer finds %+v", found)
 			}
 			want, request := file, exec.TableRequest{Name: l.save(), At: "snapshot 1 of u", Revised: true}

@@ -42,7 +42,12 @@ func (e *engines) testRepairs(t *testing.T) {
 			if !strings.Contains(fmt.Sprint(err), "deleted rows could return") {
 				x.t.Errorf("got the error %v", err)
 			}
-			x.check(x.ingest(input, local.Config{RunID: "all", Rebuild: true}, 6))
+			rebuild := local.Config{RunID: "all", Rebuild: true}
+			if err := x.ingest(input, rebuild, 6); !strings.Contains(fmt.Sprint(err), "other writers") {
+				x.t.Errorf("got the error %v", err)
+			}
+			rebuild.Adopt = true
+			x.check(x.ingest(input, rebuild, 6))
 			x.maintain()
 			allRead(x, append(events("tue", 5), events("all", 6)...))
 		})

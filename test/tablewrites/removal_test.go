@@ -91,9 +91,9 @@ func TestRemoval(t *testing.T) {
 		l.expect("a0 a9")
 		l.commitRun("a3", nothing)
 		l.expect("a0 a3 a9")
-		l.commitRun("b4", &plan.Removal{All: true})
+		rebuilt := l.commitRun("b4", &plan.Removal{All: true, ErasesOthers: true})
 		l.expect("b4")
-		l.commitRun("", &plan.Removal{All: true})
+		l.commitRun("", &plan.Removal{All: true, Files: rebuilt.Files})
 		l.expect("")
 	})
 }
@@ -102,10 +102,13 @@ func TestRemovalOfAReplacement(t *testing.T) {
 	inBoth(t, func(_ *testing.T, l *lake) {
 		first := l.commitRun("a1 b1", nil, l.partitions)
 		l.add("a9 b9 c9 d9")
+		l.stops(l.stageRun("a2 c2", first, l.partitions), "has added the data file")
+		first.ErasesOthers = true
 		l.commitRun("a2 c2", first, l.partitions)
 		l.expect("a2 a9 b9 c2 d9")
 
-		first = l.commitRun("a1", new(plan.Removal), sink.Replace())
+		l.stops(l.stageRun("a1", new(plan.Removal), sink.Replace()), "has added the data file")
+		first = l.commitRun("a1", &plan.Removal{ErasesOthers: true}, sink.Replace())
 		l.add("a9")
 		l.commitRun("b2", first, sink.Replace())
 		l.expect("a9 b2")
@@ -156,7 +159,7 @@ func TestRemovalFromAnAppendOnlyTable(t *testing.T) {
 
 func TestHistoryNamesTheRun(t *testing.T) {
 	inBoth(t, func(t *testing.T, l *lake) {
-		for repair, r := range map[string]*plan.Removal{"redo": {}, "rebuild": {All: true}} {
+		for repair, r := range map[string]*plan.Removal{"redo": {}, "rebuild": {All: true, ErasesOthers: true}} {
 			l.commitRun("a1", r)
 			var got, want string
 			if l.catalog != nil {

@@ -83,7 +83,7 @@ func TestListingFollowsRedos(t *testing.T) {
 		l.lists("", second, "3 applied, 0 reported", a, b)
 		l.commitRun("", b)
 		l.lists(first, second, "3 applied, 0 reported")
-		l.commitRun("a9", &plan.Removal{All: true})
+		l.commitRun("a9", &plan.Removal{All: true, ErasesOthers: true})
 		l.refuses(second, "", "rebuild the outputs (--id NEW --rebuild)")
 		l.refuses("", first, "may have changed")
 	})

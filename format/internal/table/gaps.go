@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"fletch/fault"
 	"fletch/internal/base/text/units"
 )
 
@@ -29,7 +30,7 @@ const maxNamed = 10
 // nil, the format skips all of that commit.
 func (s *Scan) changed(commit string) error {
 	if !s.options.SkipChanges && !s.adopt {
-		return Errorf("%.100s has changed or deleted rows since the last run, which has read up to %s: "+
+		return fault.Stopf("%.100s has changed or deleted rows since the last run, which has read up to %s: "+
 			rebuildAdvice+"; or skip such commits and read only the appends, once with --adopt, "+
 			"or always with the option SkipChanges(), which loses the rows that they have inserted or updated, "+
 			"and doubles those that are appended again, as after a restore",
@@ -57,9 +58,9 @@ type lostError struct{ error }
 // Lost returns the error for a position from which the commits can't be followed. why is a clause, such as "that snapshot has expired".
 func (s *Scan) Lost(why string) error {
 	if s.Revised {
-		return Errorf("it is unknown what has become of the rows that the run has read up to %s: %s", s.until, why)
+		return fault.Stopf("it is unknown what has become of the rows that the run has read up to %s: %s", s.until, why)
 	}
-	return Errorf("the last run has read up to %s, but %w, so it is unknown which rows are new: %s",
+	return fault.Stopf("the last run has read up to %s, but %w, so it is unknown which rows are new: %s",
 		s.Since, lostError{errors.New(why)}, gapAdvice(s.unread()+", and doubles any that a rebuild has yet to add"))
 }
 
@@ -69,7 +70,8 @@ func (s *Scan) unread() string {
 
 // Behind returns the error for a job that has selected an ancestor of Since. Moving the position back would double rows.
 func (s *Scan) Behind(selected string) error {
-	return Errorf("the last run has read up to %s, but this one selects the earlier %s: select a later one", s.Since, selected)
+	return fault.Stopf("the last run has read up to %s, but this one selects the earlier %s: select a later one",
+		s.Since, selected)
 }
 
 // maxProbes is how many files are looked for at once.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"fletch/fault"
 	"fletch/internal/base/text/units"
 )
 
@@ -115,7 +116,7 @@ func (s *Scan) leaveOut(c Commit) error {
 	case s.options.SkipChanges:
 		return s.changed(c.Name)
 	case s.Revised && (touches || c.Effect == Changes):
-		return Errorf("%.300s may have changed or deleted rows that the run has read", c.Name)
+		return fault.Stopf("%.300s may have changed or deleted rows that the run has read", c.Name)
 	case c.Effect == Changes:
 		return s.changed(c.Name)
 	default:
@@ -128,7 +129,7 @@ func (s *Scan) leaveOut(c Commit) error {
 func (s *Scan) checkPresent(ctx context.Context, store Store) error {
 	removed, err := s.dropMissing(ctx, store)
 	if err == nil && len(removed) > 0 {
-		return Errorf("files with rows that the run has read are gone: %s", units.List(removed, maxNamed))
+		return fault.Stopf("files with rows that the run has read are gone: %s", units.List(removed, maxNamed))
 	}
 	return err
 }

@@ -121,7 +121,7 @@ func (c *committer) next(ctx context.Context, st *staging, head Head) (*Commit, 
 	}
 	next := &Commit{
 		Try: newTry(head), Mode: st.Mode, DataDir: st.DataDir, Files: c.files,
-		Since: st.Since, Blind: st.Blind, Twin: st.Twin,
+		Since: st.Since, Blind: st.Blind, ConflictAdvice: st.ConflictAdvice,
 	}
 	if len(c.receipts) == 0 || len(c.files) == 0 && st.Mode == ReplacePartitions {
 		next.Mode = Append

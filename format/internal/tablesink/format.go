@@ -10,6 +10,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"iter"
 
 	"fletch/format/internal/cast"
 	"fletch/format/internal/table"
@@ -55,8 +56,10 @@ type Head interface {
 	Restored(ctx context.Context, key string) (Restored, error)
 	// HasFiles reports whether the table has any data file.
 	HasFiles(ctx context.Context) (bool, error)
-	// Find returns those of some data files that the table has, by their names.
-	Find(ctx context.Context, names Names) (map[string]LiveFile, error)
+	// LiveFiles returns the table's data files.
+	LiveFiles(ctx context.Context) ([]LiveFile, error)
+	// History yields this version and its ancestors, as far as they have not expired. The caller stops at an error.
+	History(ctx context.Context) iter.Seq2[Version, error]
 	// Outcome says what has become of a try on this table, whose base is not later than the head.
 	Outcome(ctx context.Context, t Try) (Outcome, error)
 	// Prepare writes what the next version needs.
@@ -115,7 +118,8 @@ type Commit struct {
 	// so it may supersede another Commit that has replaced them.
 	Since string
 	Blind bool
-	Twin  string // the advice for such a Conflict if an earlier sink of the job writes the table too
+	// ConflictAdvice is for such a Conflict. It is set if an earlier sink of the job writes the table too.
+	ConflictAdvice string
 	// If Key is not empty, it gets the State.
 	Key   string
 	State State
@@ -166,8 +170,8 @@ func Conflict(format string, args ...any) error {
 
 // Overtaken returns the Conflict with a version that has changed rows which the commit would remove.
 func (c *Commit) Overtaken(version string) error {
-	if c.Twin != "" {
-		return conflict{table.Errorf("rows that this output replaces have changed in %s; %s", version, c.Twin)}
+	if c.ConflictAdvice != "" {
+		return conflict{table.Errorf("rows that this output replaces have changed in %s; %s", version, c.ConflictAdvice)}
 	}
 	err := Conflict("rows that the job replaces have changed while it ran, in %s", version)
 	if !c.Blind {

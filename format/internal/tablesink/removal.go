@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"path"
 	"slices"
 
 	"fletch/engine/exec"
+	"fletch/fault"
 	"fletch/format/internal/table"
 	"fletch/internal/base/plan"
 )
@@ -14,8 +16,17 @@ import (
 // Names is a set of File.Name. These are random, so they identify files even after a table has moved.
 type Names map[string]bool
 
+func namesIn(files []plan.Written) Names {
+	names := Names{}
+	for _, f := range files {
+		names[f.Name] = true
+	}
+	return names
+}
+
 // LiveFile describes a data file that a table has.
 type LiveFile struct {
+	Location   string
 	Partition  string // a table.Key
 	HasDeletes bool   // that may apply to it
 }
@@ -26,7 +37,7 @@ func (s *sink) forRun(run plan.RunCommit) *exec.Connector {
 	return next.steps()
 }
 
-func (s *sink) checkRemoval(ctx context.Context, id string, _ []string) error {
+func (s *sink) checkRemoval(ctx context.Context, id string, receipts []string) error {
 	r := s.run.Removal
 	if r == nil {
 		return nil
@@ -37,7 +48,7 @@ func (s *sink) checkRemoval(ctx context.Context, id string, _ []string) error {
 	} else if err != nil {
 		return err
 	}
-	refusal := new(Commit).addRemoval(ctx, head, r)
+	refusal := s.rehearse(ctx, head, id, receipts)
 	if refusal == nil || id == "" {
 		return refusal
 	}
@@ -45,6 +56,21 @@ func (s *sink) checkRemoval(ctx context.Context, id string, _ []string) error {
 		return err
 	}
 	return refusal
+}
+
+// rehearse returns the error that the removal would cause in a commit. Only the receipts show the replaced partitions.
+func (s *sink) rehearse(ctx context.Context, head Head, id string, receipts []string) error {
+	c := &Commit{Mode: s.mode}
+	if s.mode == ReplacePartitions && len(receipts) > 0 {
+		st, err := s.load(ctx, id)
+		if err != nil {
+			return err
+		}
+		if c.Files, err = s.filesToCommit(ctx, st, receipts); err != nil {
+			return err
+		}
+	}
+	return s.addRun(ctx, c, head)
 }
 
 func (s *sink) hasLanded(ctx context.Context, id string) (bool, error) {
@@ -65,46 +91,57 @@ func (s *sink) addRun(ctx context.Context, next *Commit, head Head) error {
 	return next.addRemoval(ctx, head, s.run.Removal)
 }
 
-// addRemoval makes the commit a repair, unless that would not be exact on its base.
+// addRemoval makes the commit a repair, unless that would not be exact on its base. It refuses with a conflict, so that
+// no later run tries to complete the commit.
 func (c *Commit) addRemoval(ctx context.Context, base Head, r *plan.Removal) error {
 	c.Repair = plan.Redo
-	if !r.All && len(r.Files) == 0 {
+	removesRun := !r.All && len(r.Files) > 0
+	switch {
+	case r.All:
+		c.Repair = plan.Rebuild
+		c.Mode = Replace
+	case removesRun && c.Mode == Replace: // the run has replaced the table once, so all other rows are newer
+		c.Mode = Append
+	}
+	if c.Mode == Append && !removesRun {
 		return nil
 	}
 	if _, err := base.Define(Replace); err != nil { // the table may allow only appends
 		return err
 	}
-	if r.All {
-		c.Repair, c.Mode = plan.Rebuild, Replace
+	if r.ErasesOthers && !removesRun {
 		return nil
 	}
-	if c.Mode == Replace { // the run has replaced the table once, so all other rows are newer
-		c.Mode = Append
+	live, err := base.LiveFiles(ctx)
+	if err == nil && removesRun {
+		err = c.removeExactly(live, r.Files)
 	}
-	return c.removeExactly(ctx, base, r.Files)
-}
-
-// removeExactly refuses with a conflict, so that no later run tries to complete the commit.
-func (c *Commit) removeExactly(ctx context.Context, base Head, files []plan.Written) error {
-	c.Removes, c.redone = Names{}, map[string]bool{}
-	for _, f := range files {
-		c.Removes[f.Name] = true
-	}
-	live, err := base.Find(ctx, c.Removes)
-	if err != nil {
+	if err != nil || r.ErasesOthers {
 		return err
 	}
+	return c.checkOthers(ctx, base, live, r)
+}
+
+func (c *Commit) removeExactly(live []LiveFile, files []plan.Written) error {
+	c.Removes = namesIn(files)
+	c.redone = map[string]bool{}
+	found, withDeletes := Names{}, Names{}
+	for _, f := range live {
+		if name := path.Base(f.Location); c.Removes[name] {
+			found[name] = true
+			withDeletes[name] = withDeletes[name] || f.HasDeletes // a file can be added twice
+			c.redone[f.Partition] = true
+		}
+	}
 	for _, f := range files {
-		found, ok := live[f.Name]
-		if !ok {
-			return conflict{table.Errorf("the run's file %s is no longer part of the table, "+
+		if !found[f.Name] {
+			return conflict{fault.Stopf("the run's file %s is no longer part of the table, "+
 				"because its rows were compacted, replaced or deleted", f.Name)}
 		}
-		if found.HasDeletes {
-			return conflict{table.Errorf("the table has deletes that may apply to the run's file %s, "+
+		if withDeletes[f.Name] {
+			return conflict{fault.Stopf("the table has deletes that may apply to the run's file %s, "+
 				"so deleted rows could return", f.Name)}
 		}
-		c.redone[found.Partition] = true
 	}
 	return nil
 }

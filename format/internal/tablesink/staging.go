@@ -45,8 +45,9 @@ type staging struct {
 	Mode        Mode   `json:"mode"`
 	Since       string `json:"since"` // see Commit
 	Blind       bool   `json:"blind,omitzero"`
-	Twin        string `json:"twin,omitzero"`
 	Warning     string `json:"warning,omitzero"` // of the Head; the tasks pass it on to the job's summary
+
+	ConflictAdvice string `json:"twin,omitzero"` // see Commit
 
 	Tries  []Try    `json:"tries,omitzero"`
 	Files  []string `json:"files,omitzero"` // that the tries commit
@@ -175,7 +176,7 @@ func (s *sink) begin(ctx context.Context, id string) error {
 	if err := s.createRecord(ctx, id, head, d); err != nil {
 		return err
 	}
-	return s.protectTwins(ctx, id)
+	return s.protectEarlierSinks(ctx, id)
 }
 
 // createRecord does nothing if the record exists.

@@ -9,6 +9,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"fletch/engine/exec"
+	"fletch/fault"
 	"fletch/format/internal/table"
 	"fletch/internal/driver/commit/dirstore"
 )
@@ -36,7 +37,7 @@ func (s *sink) loadValue(ctx context.Context, key string) ([]byte, error) {
 	}
 	_, v, err := s.latestValue(ctx, key)
 	if err == nil && v.isLost() {
-		return nil, table.Errorf("the table's file %s, which has the positions of sources and the names of runs, is "+
+		return nil, fault.Stopf("the table's file %s, which has the positions of sources and the names of runs, is "+
 			"missing or empty: restore the table from a backup", path.Join(".", s.within, ownDir, stateName(v.File)))
 	}
 	return v.content, err

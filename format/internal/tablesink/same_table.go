@@ -9,23 +9,24 @@ import (
 	"fletch/internal/base/plan"
 )
 
-func twinAdvice(twin *plan.Node) string {
-	return fmt.Sprintf("%v writes the same table, and could lose its rows: combine the records with engine.Union", twin)
+func sameTableAdvice(other *plan.Node) string {
+	return fmt.Sprintf("%v writes the same table, and could lose its rows: combine the records with engine.Union",
+		other)
 }
 
 // checkNames refuses to replace rows of a table that another sink of the job names in the same way.
 func (s *sink) checkNames() error {
 	for _, other := range s.graph.Sinks() {
 		if other.ID != s.node.ID && other.WritesTable() && other.Sink.Path == s.node.Sink.Path && s.mode != Append {
-			return table.Errorf("%s", twinAdvice(other))
+			return table.Errorf("%s", sameTableAdvice(other))
 		}
 	}
 	return nil
 }
 
-// protectTwins keeps a sink from replacing the rows of an earlier one that has another name for the table. Links,
-// mounts and aliases of hosts can't be resolved in general, so it looks for its staging record through each such sink.
-func (s *sink) protectTwins(ctx context.Context, id string) error {
+// protectEarlierSinks keeps a sink from replacing the rows of an earlier one that has another name for the table.
+// Links, mounts and aliases of hosts can't be resolved in general, so it looks for its staging record through each.
+func (s *sink) protectEarlierSinks(ctx context.Context, id string) error {
 	for _, other := range s.graph.Sinks() {
 		if s.mode == Append || other.ID >= s.node.ID || other.Op != s.node.Op {
 			continue
@@ -35,9 +36,12 @@ func (s *sink) protectTwins(ctx context.Context, id string) error {
 		case err != nil || len(record) == 0:
 		case s.mode == Replace || other.Connector.Effect == plan.Replaces,
 			slices.Contains(s.graph.Published(), other.ID): // the commit would not see its rows as a conflict
-			err = table.Errorf("%s", twinAdvice(other))
+			err = table.Errorf("%s", sameTableAdvice(other))
 		default: // they may write different partitions, which only the commit can tell
-			_, err = s.update(ctx, id, func(st *staging) { st.Blind, st.Twin = false, twinAdvice(other) })
+			_, err = s.update(ctx, id, func(st *staging) {
+				st.Blind = false
+				st.ConflictAdvice = sameTableAdvice(other)
+			})
 		}
 		if err != nil {
 			return err
