@@ -35,10 +35,11 @@ func wantSays(t *testing.T, err error, says string) {
 func testCopies(t *testing.T, path string) {
 	input, other := t.TempDir(), path+"-copy"
 	// arrive lists the run that consumes a new file, and moves a position to its name.
-	arrive := func(name, from string, consumed int) plan.Location {
-		must(t, os.WriteFile(filepath.Join(input, name), nil, 0o600))
-		loc := wantNew(t, input, path, 1, consumed)
-		loc.Update = &plan.Update{Run: name, Positions: []plan.Advance{{Source: "log", From: from, To: name}}}
+	arrive := func(job, name, from string, consumed int) plan.Location {
+		must(t, os.WriteFile(filepath.Join(input, name), []byte(name), 0o600))
+		loc := wantNew(t, job, input, path, 1, consumed)
+		loc.Update.Run = name
+		loc.Update.Positions = []plan.Advance{{Source: "log", From: from, To: name}}
 		return loc
 	}
 	wantHistory := func(output, runs, position string) {
@@ -50,8 +51,8 @@ func testCopies(t *testing.T, path string) {
 		}
 		must(t, h.Close())
 	}
-	publishTexts(t, "words-1-0", arrive("a", "", 0), "a\n")
-	publishTexts(t, "words-2-0", arrive("b", "a", 1), "b\n")
+	publishTexts(t, "words-1-0", arrive("words-1-0", "a", "", 0), "a\n")
+	publishTexts(t, "words-2-0", arrive("words-2-0", "b", "a", 1), "b\n")
 	_, err := listCopy(t, path+"/*words-1*", path, other, plan.Create)
 	wantSays(t, err, "does not read its part")
 	_, err = listCopy(t, path, input, other, plan.Create)
@@ -61,21 +62,21 @@ func testCopies(t *testing.T, path string) {
 	must(t, err)
 	late, err := listCopy(t, path, path, path, plan.Replace)
 	must(t, err)
-	publishTexts(t, "words-3-0", arrive("c", "b", 2), "c\n")
+	publishTexts(t, "words-3-0", arrive("words-3-0", "c", "b", 2), "c\n")
 	o, parts := begin(t, "late-1-0", late, false)
 	wantError(t, o.Publish(parts), manifest.ErrConflict)
 	must(t, o.Abort())
 	publishTexts(t, "copy-1-0", beside, "a\nb\n")
-	wantNew(t, input, other, 1, 2)
+	wantNew(t, "idle", input, other, 1, 2)
 	wantHistory(other, "ab", "b")
 
-	next := arrive("d", "c", 3)
+	next := arrive("words-4-0", "d", "c", 3)
 	inPlace, err := listCopy(t, path, path, path, plan.Replace)
 	must(t, err)
 	inPlace.Update = &plan.Update{Run: "-"}
 	publishTexts(t, "copy-2-0", inPlace, "a\nb\nc\n")
 	publishTexts(t, "words-4-0", next, "d\n")
 	want(t, path, "a\nb\nc\n", "d\n")
-	wantNew(t, input, path, 0, 4)
+	wantNew(t, "idle", input, path, 0, 4)
 	wantHistory(path, "abc-d", "d")
 }

@@ -237,6 +237,6 @@ func testUpdates(t *testing.T, path string) {
 	succeeds(try(plan.Replace, u))
 	want(t, path)
 	repeats(plan.Replace, "run 0")
-	succeeds(try(plan.Replace, plan.Update{Run: "monday"}, "six"))
-	want(t, path, "six")
+	repeats(plan.Replace, "monday") // only its hash is left
+	want(t, path)
 }

@@ -71,7 +71,7 @@ func jobsIn(t *testing.T, pattern string) string {
 		return err.Error()
 	}
 	var jobs []string
-	files, _ := listing.Loaded()
+	files := listing.Loaded()
 	for _, f := range files {
 		name := filepath.Base(f.Name)
 		jobs = append(jobs, string(name[strings.IndexFunc(name, unicode.IsUpper)]))
