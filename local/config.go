@@ -50,15 +50,15 @@ type Config struct {
 	// Overwrite replaces outputs that exist. Sinks that append are not affected. Default: the job fails if an output exists.
 	Overwrite bool
 	// RunID names the run. A later call with the same name joins the run, finishes it, or reports that it has succeeded: see
-	// docs/guide/retries.md. Default: each call is a new run.
+	// docs/guide/runs.md. Default: each call is a new run.
 	RunID string
 	// Lease is how long the job's outputs stay reserved if the process stops. Default: 30 seconds.
 	Lease time.Duration
 	// MaxNewFiles and MaxNewBytes limit what the sources with OnlyNewFiles read together. Default: all new files.
 	MaxNewFiles int
 	MaxNewBytes int64
-	// Recompute discards the staged records of an unfinished run that an output has refused, and computes them again, also from files that have
-	// been repaired since. Default: the staged records are committed.
+	// Recompute discards the staged records of an unfinished run that an output has refused, and computes them again
+	// from the same input. Default: the staged records are committed.
 	Recompute bool
 	// Resume uses what earlier runs of the job have left in its checkpoint directory. Default: that is discarded.
 	Resume bool
@@ -67,12 +67,12 @@ type Config struct {
 	Checkpoints string
 	// KeepCheckpoints keeps them when the job has succeeded.
 	KeepCheckpoints bool
-	// Adopt records the input that stops a run as consumed, without reading it. It is for jobs that read only new files
-	// or rows. Default: the job fails, and names that input. With Redo or Rebuild, it gives up the rows of inputs that
-	// are gone.
+	// Adopt answers a stop (see fault.IsStop): the job records the input that the stop has named as consumed, without
+	// reading it, and accepts other arguments. With Redo or Rebuild, it gives up the rows that the repair can't compute
+	// again. It is for jobs that read only new files or rows, or have a RunID.
 	Adopt bool
-	// Reread reads input whose records the outputs may already have, instead of stopping. It is for jobs that read only
-	// new files or rows, or have a RunID. It can't be combined with Adopt.
+	// Reread answers a stop the other way: the job reads that input, although the outputs may already have its records.
+	// It is for the same jobs as Adopt, and can't be combined with it.
 	Reread bool
 	// Redo replaces the rows of the run RunID with what the job makes of the current contents of that run's inputs.
 	Redo bool
@@ -176,9 +176,9 @@ var Settings = []Setting{
 		func(c *Config, value string) error { c.Checkpoints = value; return nil }},
 	{"FLETCH_KEEP_CHECKPOINTS", "keep-checkpoints", true, "keep the checkpoints when the job has succeeded",
 		on(func(c *Config) *bool { return &c.KeepCheckpoints })},
-	{"FLETCH_ADOPT", "adopt", true, "record the input that stops a run as consumed, without reading it",
+	{"FLETCH_ADOPT", "adopt", true, "answer a stop, once: skip the input that it names, or give up the rows",
 		on(func(c *Config) *bool { return &c.Adopt })},
-	{"FLETCH_REREAD", "reread", true, "read input whose records the outputs may already have, instead of stopping",
+	{"FLETCH_REREAD", "reread", true, "answer a stop, once: read the input that it names, even if that doubles rows",
 		on(func(c *Config) *bool { return &c.Reread })},
 	{"FLETCH_REDO", "redo", true, "compute the run --id again from its inputs, and replace its rows",
 		on(func(c *Config) *bool { return &c.Redo })},

@@ -52,9 +52,9 @@ func (s *submitSettings) section() config.Section {
 			Value: config.Text(&s.Checkpoints)},
 		{Name: "keep-checkpoints", Usage: "keep the checkpoints when the job has succeeded",
 			Value: config.Switch(&s.KeepCheckpoints)},
-		{Name: "adopt", Usage: "record the input that stops a run as consumed, without reading it",
+		{Name: "adopt", Usage: "answer a stop, once: skip the input that it names, or give up the rows",
 			Value: config.Switch(&s.Adopt)},
-		{Name: "reread", Usage: "read input whose records the outputs may already have, instead of stopping",
+		{Name: "reread", Usage: "answer a stop, once: read the input that it names, even if that doubles rows",
 			Value: config.Switch(&s.Reread)},
 	}}
 }

@@ -159,7 +159,7 @@ const bug = `
 	labelled = engine.Map(labelled, func(r row) row { r.Label = "BUG"; return r })
 `
 
-// TestRepairGuide follows docs/guide/repair.md with the job's own program.
+// TestRepairGuide follows docs/guide/runs.md#redo-a-run with the job's own program.
 func TestRepairGuide(t *testing.T) {
 	p := newPipeline(t)
 	good, bad := p.build(), p.build("jsonio.WriteWith(", bug+"jsonio.WriteWith(")

@@ -87,7 +87,7 @@ func FileName(field string) Option {
 
 // OnlyNewFiles reads only the files that the job's outputs have not consumed in earlier runs. Each output stores the list of these files in
 // the same atomic action as its records. So all outputs must append or upsert, and be directories, PostgreSQL tables or connectors that store
-// state. A consumed file that has changed is an error. See docs/guide/retries.md.
+// state. A consumed file that has changed is an error. See docs/guide/runs.md.
 func OnlyNewFiles() Option { return func(o *options) { o.onlyNew = true } }
 
 // KeepBeforeDamage keeps the whole records before the damage of a file that --max-failed-records quarantines. Without it, such a file

@@ -80,6 +80,14 @@ func TestFormatsAreShort(t *testing.T) {
 	}
 }
 
+func TestRunsAreShort(t *testing.T) {
+	const limit = 7_000
+	words := countWords(t, "docs/guide/runs.md", "docs/reference/runs.md", "docs/internals/runs.md")
+	if words > limit {
+		t.Errorf("the pages on runs have %d words, more than %d: let the stops explain the corner cases", words, limit)
+	}
+}
+
 func TestBenchmarksAreShort(t *testing.T) {
 	const page, limit = "docs/benchmarks.md", 3_500
 	if words := countWords(t, page); words > limit {

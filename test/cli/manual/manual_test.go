@@ -1,4 +1,4 @@
-// Package manual runs the commands and the code of the README and the tutorial, and the guide's Dockerfile.
+// Package manual runs the commands and the code of the README, the tutorial and some guides.
 package manual
 
 import (
