@@ -57,10 +57,10 @@ func (l *Ledger) equivalence(r Run, job string) *Equivalence {
 	j := l.head.Jobs[job]
 	e := &Equivalence{run: r, salts: map[consumed.Salt]bool{}, classes: j.Equivalent}
 	e.Accept(Arguments{Salt: r.Salt()})
-	if j.Args == "" { // no entry has arguments to compare
-		e.Accept(Arguments{})
-	} else {
+	if j.since() > 0 {
 		e.Includes(j.Arguments)
+	} else if l.head.Unnamed > 0 { // no entry has arguments to compare
+		e.Accept(Arguments{})
 	}
 	return e
 }

@@ -7,7 +7,6 @@ import (
 	"strconv"
 
 	"fletch/internal/base/files/consumed"
-	"fletch/internal/base/plan"
 )
 
 // The index has a mark for the head of each consumed file, and one for its anchor if it is short. A listed file is
@@ -105,17 +104,19 @@ func (p *Position) Compare(ctx context.Context, files []Input, evidence []Eviden
 		return err
 	}
 	repeated := make([]string, len(files)) // heads
-	o := originals{names: map[string]string{}, moves: map[stamp][]original{}}
+	o := originals{names: map[string]string{}, moves: map[stamp][]original{}, lacking: map[stamp]int{}}
 	for i, f := range files {
 		if repeated[i], err = withRecords(ctx, source, i, matches[i]); err != nil {
 			return err
 		}
-		if repeated[i] != "" {
-			o.names[repeated[i]] = ""
+		o.want(f, matches[i], repeated[i])
+		if evidence[i].Rival == "" || f.Head == "" {
+			continue
 		}
-		isWhole := func(p prefix) bool { return p.length == f.length }
-		if f.OnDisk() && slices.ContainsFunc(matches[i], isWhole) {
-			o.moves[stamp{f.Size, f.Version}] = nil
+		if has, err := source.HasRecords(ctx, i, f.length, f.Head); err != nil {
+			return err
+		} else if !has {
+			evidence[i].Rival = ""
 		}
 	}
 	if err := p.findOriginals(ctx, &o); err != nil {
@@ -203,63 +204,4 @@ func (p *Position) findEach(lists [][]consumed.Entry) ([][]consumed.Query, error
 		answers[i], all = all[:len(lists[i])], all[len(lists[i]):]
 	}
 	return answers, err
-}
-
-// stamp is what a file keeps when it is moved.
-type stamp struct {
-	size    int64
-	version string
-}
-
-// original is a consumed file under its latest name.
-type original struct {
-	Input
-	arguments Arguments
-}
-
-// originals has the consumed files that listed ones may repeat. The keys say which are wanted.
-type originals struct {
-	names map[string]string // by head
-	moves map[stamp][]original
-}
-
-func (p *Position) findOriginals(ctx context.Context, o *originals) error {
-	if len(o.names)+len(o.moves) == 0 {
-		return nil
-	}
-	formerNames := map[[2]string]bool{} // with their versions
-	return p.ledger.each(ctx, 0, func(e *Entry) bool {
-		for _, in := range e.Inputs {
-			if in.Use == Loaded || e.Position != p.Name {
-				continue
-			}
-			if name, wanted := o.names[in.Head]; wanted && name == "" {
-				o.names[in.Head] = in.Name
-			}
-			key := stamp{in.Size, in.Version}
-			if found, wanted := o.moves[key]; wanted && !formerNames[[2]string{in.Name, in.Version}] {
-				o.moves[key] = append(found, original{in, e.Arguments()})
-				formerNames[[2]string{in.Name, in.Version}] = true
-				formerNames[[2]string{in.Was, in.Version}] = in.Use == Moved
-			}
-		}
-		return e.Repair != plan.Rebuild
-	})
-}
-
-// claim returns the vanished file that a listed one is, or nil. Each stands for only one.
-func (o *originals) claim(f Input, source Files) (*original, error) {
-	key := stamp{f.Size, f.Version}
-	for i, was := range o.moves[key] {
-		if !f.IsMoveOf(was.Input) {
-			continue
-		}
-		if gone, err := source.IsGone(was.Input); err != nil {
-			return nil, err
-		} else if gone {
-			o.moves[key] = slices.Delete(o.moves[key], i, i+1)
-			return &was, nil
-		}
-	}
-	return nil, nil
 }

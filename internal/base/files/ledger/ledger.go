@@ -44,6 +44,8 @@ type head struct {
 	// Lost is the first number after the index was lost, and Ahead the first after a restore that it does not reflect.
 	Lost  int64 `json:"lost,omitempty"`
 	Ahead int64 `json:"ahead,omitempty"`
+	// Recreated is the first number after another table took the output's place.
+	Recreated int64 `json:"recreated,omitempty"`
 	// Index is the commit that has written the index. Unanchored says that this has contents without an anchor.
 	Index      string `json:"index,omitempty"`
 	Unanchored bool   `json:"unanchored,omitempty"`

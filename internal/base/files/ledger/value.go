@@ -35,6 +35,9 @@ func OpenValue(ctx context.Context, name string, value []byte, audit plan.Audit,
 		l.head.Lost = 1
 		return l, l.head.encode(&l.Manifest.State)
 	}
+	if l.contents == plan.ReplacedRecords && len(l.Manifest.Commits) > 0 {
+		l.head.Recreated = l.head.Number + 1
+	}
 	return l, l.restore(ctx, audit)
 }
 

@@ -70,7 +70,7 @@ func (l *Ledger) View(ctx context.Context, r Run, s Scope) (*View, error) {
 		Ahead:       h.Ahead > j.since(),
 		Unrecorded:  l.Occupied || h.Unrecorded && !l.knows(r.Job) || l.hasLoadWithoutEntry(r),
 		Truncated:   l.contents == plan.NoRecords && (h.Rows > 0 || h.Number == 0 && len(m.Commits) > 0),
-		Recreated:   l.contents == plan.ReplacedRecords && len(m.Commits) > 0,
+		Recreated:   h.Recreated > j.since() && l.knows(r.Job),
 		Foreign:     l.contents == plan.SomeRecords && h.Rows == 0 && len(m.Roots) == 0,
 	}
 	if h.Replacer == m.Replacer {

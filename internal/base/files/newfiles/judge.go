@@ -15,12 +15,13 @@ const (
 	otherArguments       // it was consumed under these
 	loadedAgain          // it is consumed, and the run is a load
 	changed
-	mixed    // it was compacted from consumed and other parts
-	stale    // it replaces a consumed part
-	repeated // it begins with another file
-	loaded   // an untracked load has read it
-	rival    // another job has consumed it
-	divided  // only some outputs have consumed it
+	mixed       // it was compacted from consumed and other parts
+	stale       // it replaces a consumed part
+	repeated    // it begins with a consumed file
+	repeatedNew // or with another new one
+	loaded      // an untracked load has read it
+	rival       // another job has consumed it
+	divided     // only some outputs have consumed it
 )
 
 // mayDouble reports whether an output that is computed again for half a commit may have the file's rows. The try that
@@ -75,12 +76,14 @@ func (c *chooser) judgeFor(f *File, output int) finding {
 		one.doubt = changed
 	case e.Mixed:
 		one.doubt = mixed
-	case !f.MayRepeat && cmp.Or(e.Repeats, f.Repeats) != "":
-		one.doubt, one.was = repeated, cmp.Or(e.Repeats, f.Repeats)
+	case !f.MayRepeat && e.Repeats != "":
+		one.doubt, one.was = repeated, e.Repeats
 	case e.Load != nil && !o.Upserts:
 		one.doubt, one.was = loaded, f.Name
 	case e.Rival != "":
 		one.doubt = rival
+	case f.Repeats != "":
+		one.doubt, one.was = repeatedNew, f.Repeats
 	}
 	return one
 }

@@ -3,7 +3,6 @@
 package newfiles
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -138,17 +137,19 @@ type chooser struct {
 func Choose(facts Facts, request Request) (Result, error) {
 	c := &chooser{Facts: facts, Request: request, Recorded: map[int]ledger.Input{}, Waiting: map[int]bool{}}
 	c.undone = undoneFilesOf(c.Outputs)
-	if err := cmp.Or(c.checkEvidence(), c.checkStale(), c.checkRestored()); err != nil {
-		return Result{}, err
+	unknown := c.checkEvidence()
+	ofOutputs := Stop(unknown, c.checkStale(), c.checkRestored())
+	if unknown != nil { // it covers all files
+		return Result{}, ofOutputs
 	}
 	var doubts []finding
 	for i := range c.Files {
-		if f := c.judge(&c.Files[i]); !c.act(i, f) {
+		if f := c.judge(&c.Files[i]); !c.act(i, f) && f.doubt != stale {
 			doubts = append(doubts, f)
 		}
 	}
-	if len(doubts) > 0 {
-		return Result{}, c.stop(doubts)
+	if err := Stop(ofOutputs, c.stop(doubts)); err != nil {
+		return Result{}, err
 	}
 	c.report()
 	return c.Result, nil

@@ -2,6 +2,7 @@ package newfiles
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,13 +13,43 @@ import (
 	"fletch/internal/base/files/ledger"
 )
 
-// stop returns the error for some findings. A flag applies to all, so it describes one of each kind.
+// Stop returns one stop for several, some of which may be nil. It is nil if all are. A flag answers them all at once, so
+// the user has to see each.
+func Stop(all ...error) error {
+	var texts []string
+	for _, err := range all {
+		if joined, ok := errors.AsType[stops](err); ok {
+			texts = append(texts, joined...)
+		} else if err != nil && !slices.Contains(texts, err.Error()) {
+			texts = append(texts, err.Error())
+		}
+	}
+	if len(texts) == 0 {
+		return nil
+	}
+	return fault.Stop(stops(texts))
+}
+
+type stops []string
+
+func (s stops) Error() string {
+	if len(s) == 1 {
+		return s[0]
+	}
+	return "a flag applies to all of the following, so if they need different ones, move some files away for that run: " +
+		strings.Join(s, ". Also, ")
+}
+
+// stop returns the stop for some findings, or nil. It describes one of each kind.
 func (c *chooser) stop(findings []finding) error {
 	byDoubt := map[doubt][]finding{}
 	for _, f := range findings {
 		byDoubt[f.doubt] = append(byDoubt[f.doubt], f)
 	}
-	var kinds []string
+	if slices.ContainsFunc(c.Outputs, func(o Output) bool { return len(o.Lacks) > 0 }) && !c.Partial {
+		delete(byDoubt, divided) // the caller names the runs
+	}
+	var kinds []error
 	for _, d := range slices.Sorted(maps.Keys(byDoubt)) {
 		first := byDoubt[d][0]
 		var others []string
@@ -29,13 +60,9 @@ func (c *chooser) stop(findings []finding) error {
 		if len(others) > 0 {
 			why += " (likewise " + names(others, namesInErrors) + ")"
 		}
-		kinds = append(kinds, fmt.Sprintf("input %s %s: %s", first.file.Name, why, advice))
+		kinds = append(kinds, fmt.Errorf("input %s %s: %s", first.file.Name, why, advice))
 	}
-	if len(kinds) == 1 {
-		return fault.Stopf("%s", kinds[0])
-	}
-	return fault.Stopf("a flag applies to all of the following, so if they need different ones, move some files away "+
-		"for that run: %s", strings.Join(kinds, ". Also, "))
+	return Stop(kinds...)
 }
 
 func readersOf(findings []finding) (readers []ledger.Run) {
@@ -50,6 +77,7 @@ func readersOf(findings []finding) (readers []ledger.Run) {
 const (
 	eitherAdvice = "if the outputs have these rows, run the job once with --adopt, after which such files " +
 		"are never read; if they are new rows, run it once with --reread"
+	equalFilesAdvice = "if equal files are usual, add engine.AllowEqualFiles(DATASET) to the job"
 	// RereadingAdvice shows the declaration for a source that each run reads.
 	RereadingAdvice = "if each run is meant to read it, as with a lookup table, add engine.AllowRereading(DATASET) to the job"
 )
@@ -72,12 +100,11 @@ func (c *chooser) explain(f finding, readers []ledger.Run) (why, advice string) 
 			c.startOver() + "; or run the job once with --adopt, which loses the unread rows of such files; " +
 				"or once with --reread, which appends their other rows a second time"
 	case repeated:
-		why = fmt.Sprintf("begins with the content of %s, which %s has consumed", e.Repeats, f.output)
-		if e.Repeats == "" {
-			why = fmt.Sprintf("begins with the content of %s, which is new too", f.was)
-		}
-		return why, eitherAdvice + "; if it has both, deliver only the new rows; if equal files are usual, " +
-			"add engine.AllowEqualFiles(DATASET) to the job"
+		return fmt.Sprintf("begins with the content of %s, which %s has consumed", f.was, f.output),
+			eitherAdvice + "; if it has both, deliver only the new rows; " + equalFilesAdvice
+	case repeatedNew:
+		return fmt.Sprintf("begins with the content of %s, which is new too", f.was),
+			"if it repeats these rows, move one of the two away; if not, run the job once with --reread; " + equalFilesAdvice
 	case loaded:
 		why = fmt.Sprintf("was part of the full load of %s by %v", f.output, e.Load.Run)
 		if c.Loads {

@@ -125,9 +125,16 @@ func Decide(facts Facts) (Decision, error) {
 		rules = []func() error{d.chooseRepair, d.chooseRepairRanges, d.chooseRepairFiles}
 	}
 	for _, rule := range rules {
-		if err := rule(); err != nil {
+		err := rule()
+		if err != nil && len(d.stops) > 0 {
+			err = newfiles.Stop(append(d.stops, err)...)
+		}
+		if err != nil {
 			return d.Decision, d.withWayOut(err)
 		}
+	}
+	if len(d.stops) > 0 && facts.Listing != nil {
+		return d.Decision, d.withWayOut(newfiles.Stop(d.stops...))
 	}
 	return d.Decision, nil
 }
@@ -142,6 +149,8 @@ type decider struct {
 	Decision
 	own   *runs.Run // nil in the first try
 	label string    // of the run
+	// stops wait for the listing, because --adopt would also apply to the doubtful files.
+	stops []error
 }
 
 func (d *decider) having(a Action) []*plan.Node { return d.Sinks(d.graph, a) }

@@ -29,7 +29,7 @@ func (d *decider) checkLedgers() error {
 		case d.graph.Adopt:
 			d.warn("%s: --adopt accepts that", cause)
 		default:
-			return fault.Stopf("%s: %s", cause, advice)
+			d.stops = append(d.stops, fmt.Errorf("%s: %s", cause, advice))
 		}
 	}
 	return nil

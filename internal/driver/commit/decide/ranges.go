@@ -66,9 +66,7 @@ func (d *decider) agree(s Source) (Range, error) {
 		}
 		stored := d.ledgerOf(n).Positions[key]
 		adoptsLoad = adoptsLoad || stored != "" && stored != at
-		if err := d.checkArguments(n, s, at); err != nil {
-			return r, err
-		}
+		d.checkArguments(n, s, at)
 		if first != nil && at != r.From && (!adopt || adoptsLoad) {
 			advice := "redo the runs that an output lacks, as fletch runs list shows them; or " + newfiles.RebuildAdvice
 			if !adopt {
@@ -94,18 +92,17 @@ func (d *decider) agree(s Source) (Range, error) {
 }
 
 // checkArguments stops the job before it skips rows that a run with other arguments has read.
-func (d *decider) checkArguments(n *plan.Node, s Source, at string) error {
+func (d *decider) checkArguments(n *plan.Node, s Source, at string) {
 	v := d.ledgerOf(n)
 	switch {
 	case at == "" || d.Partial || v.Since == 0 || v.Equivalence.Includes(v.Arguments):
-		return nil
 	case d.graph.Adopt:
 		d.warn("--adopt skips the rows of %s that runs with other arguments have read for %s", s.Name, n.Sink.Path)
 		v.Equivalence.Accept(v.Arguments)
-		return nil
+	default:
+		why, advice := newfiles.OtherArguments(v.Arguments, d.facts.Command)
+		d.stops = append(d.stops, fmt.Errorf("%v: %s was read %s: %s", s.Node, s.Name, why, advice))
 	}
-	why, advice := newfiles.OtherArguments(v.Arguments, d.facts.Command)
-	return fault.Stopf("%v: %s was read for %s %s: %s", s.Node, s.Name, n.Sink.Path, why, advice)
 }
 
 // positionIn returns the name and the value of a source's position in an output.

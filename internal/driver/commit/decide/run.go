@@ -103,6 +103,9 @@ func (d *decider) checkName() error {
 			d.Actions[n.ID] = Skip
 		}
 		return nil
+	case len(skipped) > 0 && d.graph.OnlyNew():
+		return fault.Stopf("%v has published %s but not %s, and has no record %s: if an earlier try had another "+
+			"--checkpoints, name that; otherwise add --redo", d.Run, Paths(skipped), Paths(computed), d.facts.Record)
 	}
 	return d.checkRepeated()
 }

@@ -48,7 +48,11 @@ func (j *Job) commitError(u unfinishedCommit) error {
 	default:
 		return u.cause
 	}
-	return fmt.Errorf("%w: %s: %w", states, j.commitAdvice(u), u.cause)
+	cause := u.cause
+	if fault.IsStop(cause) { // the mark would say that nothing has changed
+		cause = fault.Permanentf("%s", cause.Error())
+	}
+	return fmt.Errorf("%w: %s: %w", states, j.commitAdvice(u), cause)
 }
 
 // refused reports whether repeating the recorded commit would fail again.

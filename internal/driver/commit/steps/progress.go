@@ -157,6 +157,9 @@ func (l *lister) entry(n *plan.Node) ledger.Entry {
 	if d.Retries { // the job may finish the run of another command
 		e.Name, e.Args = d.Run.Name, d.Run.Args
 	}
+	if !g.Exclusive() && !g.OnlyNew() { // nothing compares it, and it could confirm the guess of a password
+		e.Args = ""
+	}
 	e.Submitted = cmp.Or(e.Submitted, l.facts.Now.UnixNano())
 	return e
 }
