@@ -71,7 +71,8 @@ func (d *decider) hasChanged(n *plan.Node, originals runs.Files) bool {
 	}
 	// What has arrived since a later run consumed them all is not this run's.
 	allConsumed := originals.Count(n) == 0 && pinned.Count(n) > 0 && n.Source.Found.Consumed >= pinned.Count(n)
-	if n.ReadsTable() || n.Connector != nil || allConsumed && d.followsLaterRun() {
+	readsFiles := !n.ReadsTable() && n.Connector == nil
+	if !readsFiles || allConsumed && d.followsLaterRun() {
 		return false
 	}
 	return pinned.Changed(n, originals) || pinned.Rebased(n, originals)

@@ -74,9 +74,13 @@ func (d *decider) lacked(v *ledger.View) []*ledger.Entry {
 // undoneLoads returns the named loads that a restore has undone, apart from the job's own run. No later run would read
 // their input.
 func (d *decider) undoneLoads(v *ledger.View) []*ledger.Entry {
+	if d.graph.OnlyNew() {
+		return nil
+	}
 	return slices.DeleteFunc(slices.Clone(v.Restored), func(e *ledger.Entry) bool {
-		isOwn := e.Name == d.Run.Name
-		return d.graph.OnlyNew() || e.Name == "" || isOwn || len(e.Redoes) > 0 || e.Rows == 0
+		isOtherRun := e.Name != "" && e.Name != d.Run.Name
+		hasAddedRows := e.Rows > 0 && len(e.Redoes) == 0
+		return !isOtherRun || !hasAddedRows
 	})
 }
 
@@ -117,12 +121,14 @@ func (d *decider) checkOrder(n *plan.Node, v *ledger.View) error {
 
 // Upserts reports whether a load overwrites the rows of a database by their keys.
 func Upserts(g *plan.Graph, sink *plan.Node) bool {
-	return !g.OnlyNew() && sink.Connector != nil && sink.Connector.Effect == plan.Upserts && !sink.WritesTable()
+	isDatabase := sink.Connector != nil && !sink.WritesTable()
+	return !g.OnlyNew() && isDatabase && sink.Connector.Effect == plan.Upserts
 }
 
 // checkReloaded stops a named load that would append rows of a table or a connector which the job has read before.
 func (d *decider) checkReloaded(n *plan.Node, v *ledger.View) error {
-	if !Tracks(d.graph, n) || d.spec.Reread || d.Partial || len(d.facts.Reloaded) == 0 {
+	isAnswered := d.spec.Reread || d.Partial // the try that decided has passed this check
+	if !Tracks(d.graph, n) || isAnswered || len(d.facts.Reloaded) == 0 {
 		return nil
 	}
 	if v.Lost {

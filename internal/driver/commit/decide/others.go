@@ -19,8 +19,8 @@ func (d *decider) passOthers() error {
 		if other == d.own && d.graph.Repair() != "" { // see supersedeTries
 			continue
 		}
-		inTheWay := other.PendingIn(d.sinks) || other.IsCompletedFor(d.graph)
-		if inTheWay && other != d.own && d.computes() && !d.spec.Finishes {
+		inTheWay := other != d.own && (other.PendingIn(d.sinks) || other.IsCompletedFor(d.graph))
+		if inTheWay && d.computes() && !d.spec.Finishes {
 			if err := d.pass(other); err != nil {
 				return err
 			}
@@ -44,7 +44,9 @@ func (d *decider) pass(other *runs.Run) error {
 	case d.graph.Repair() == plan.Rebuild && other.Repair != "": // a rebuild is the way out of a redo that can't finish
 		d.giveUpAll(other)
 		return nil
-	case d.graph.OnlyNew() || d.spec.ID != "" && (other.Name != "" || !sameCommand):
+	case d.graph.OnlyNew():
+		return errUnfinished
+	case d.spec.ID != "" && (other.Name != "" || !sameCommand):
 		return errUnfinished
 	case sameCommand && other.Name != "":
 		return fault.Stopf("%v has not finished its commit: repeat its command, with --id", other)
@@ -113,7 +115,8 @@ func (d *decider) checkDestinations() error {
 		}
 		// Another command may write a table of that name in another database. But if the address is an argument, a retry looks
 		// the same.
-		mayBeOwn := r.Args == d.graph.Args || r.Name == d.spec.ID && (r.Name != "" || d.spec.Resume)
+		isMeant := r.Name == d.spec.ID && (r.Name != "" || d.spec.Resume)
+		mayBeOwn := r.Args == d.graph.Args || isMeant
 		for _, o := range r.Outputs {
 			if o.State == runs.Begun || d.sinks[o.Key] != nil || !r.IsPending() {
 				continue
@@ -136,8 +139,9 @@ func (d *decider) checkDestinations() error {
 // withWayOut completes the stop of a job that has to compute an output to finish another run. Before a repair, the
 // stop's own advice may be that very repair.
 func (d *decider) withWayOut(err error) error {
+	finishes := d.spec.Finishes && d.Admitted && d.own != nil
 	switch {
-	case !d.spec.Finishes || !d.Admitted || d.own == nil || errors.As(err, new(*plan.ResumeError)):
+	case !finishes || errors.As(err, new(*plan.ResumeError)):
 	case d.spec.Redo || d.spec.Rebuild:
 		return fault.Stopf("%v has lost what it had staged for %s, and is in the way of this repair: %s, and redo it afterwards",
 			d.own, Paths(d.having(Compute)), abandonAdvice(d.own))
@@ -165,7 +169,9 @@ func abandonAdvice(r *runs.Run) string { return "give it up (fletch runs abandon
 
 // movedAdvice says how a run gets past a new address of an output, as after a failover.
 func movedAdvice(r *runs.Run) string {
-	if (r.Has(runs.Published) || r.Has(runs.Committing) && r.Has(runs.Decided)) && (r.Name != "" || r.Incremental) {
+	mayBePartial := r.Has(runs.Published) || r.Has(runs.Committing) && r.Has(runs.Decided)
+	canBeRedone := r.Name != "" || r.Incremental
+	if mayBePartial && canBeRedone {
 		return fmt.Sprintf("write it at the new address (--id %s --%s); or %s",
 			r.ID(), cmp.Or(r.Repair, plan.Redo), abandonAdvice(r))
 	}

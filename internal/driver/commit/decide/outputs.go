@@ -3,6 +3,7 @@ package decide
 import (
 	"slices"
 
+	"fletch/internal/base/files/ledger"
 	"fletch/internal/base/plan"
 	"fletch/internal/driver/commit/runs"
 )
@@ -20,21 +21,34 @@ func (d *decider) chooseActions() error {
 		case o.State == runs.Published:
 			d.Gone = append(d.Gone, o.ID)
 		case o.State == runs.Begun:
-		case d.mustGiveUp(n, o) || recomputes && o.State != runs.Committing:
+		case d.mustGiveUp(n, o), recomputes && o.State != runs.Committing:
 			d.giveUp(n, o)
 			recomputes = true
-		case o.State == runs.Refused && o.Code != d.spec.Code && d.spec.ID != "" && !d.spec.Finishes:
-			// If the sink refuses again, that job fails, and the command's own one computes the output with the new
-			// code.
+		case d.triesRefusedFirst(o):
 			return errUnfinished
 		default:
-			d.Actions[n.ID], d.Staged, d.Partial = Complete, append(d.Staged, o.Totals(n.ID)), true
-			if recomputes = false; o.State == runs.Committing {
-				d.InDoubt = append(d.InDoubt, o.ID)
-			}
+			d.complete(n, o)
+			recomputes = false
 		}
 	}
 	return nil
+}
+
+// triesRefusedFirst reports whether another job first offers a sink the rows of earlier code again. If the sink refuses
+// again, that job fails, and the command's own one computes the output with the new code.
+func (d *decider) triesRefusedFirst(o runs.Output) bool {
+	isNamedCommand := d.spec.ID != "" && !d.spec.Finishes
+	return o.State == runs.Refused && o.Code != d.spec.Code && isNamedCommand
+}
+
+// complete makes the job commit what an earlier try has staged.
+func (d *decider) complete(n *plan.Node, o runs.Output) {
+	d.Actions[n.ID] = Complete
+	d.Staged = append(d.Staged, o.Totals(n.ID))
+	d.Partial = true
+	if o.State == runs.Committing {
+		d.InDoubt = append(d.InDoubt, o.ID)
+	}
 }
 
 // hasRun reports whether an output has the rows of the run. The record counts only for an output that can't be asked.
@@ -50,9 +64,13 @@ func (d *decider) hasRun(n *plan.Node, o runs.Output) bool {
 	case d.hasCommit(n, o) || d.isRepeatedIn(n):
 		return true
 	}
-	canBeAsked := n.WritesFiles() || (d.label != "" || d.graph.OnlyNew()) && !v.Lost
-	return o.State == runs.Published && (!canBeAsked || d.label == "" && v.ForgetsCommits())
+	storesRun := d.label != "" || d.graph.OnlyNew()
+	canBeAsked := n.WritesFiles() || storesRun && !v.Lost
+	return o.State == runs.Published && (!canBeAsked || d.mayHaveForgotten(v))
 }
+
+// mayHaveForgotten reports whether an output may no longer know the run's commit. Only names are kept for good.
+func (d *decider) mayHaveForgotten(v *ledger.View) bool { return d.label == "" && v.ForgetsCommits() }
 
 func (d *decider) hasCommit(n *plan.Node, o runs.Output) bool {
 	return d.facts.Committed[o.ID] || slices.Contains(d.ledgerOf(n).Commits, o.ID)
@@ -62,7 +80,8 @@ func (d *decider) hasCommit(n *plan.Node, o runs.Output) bool {
 // does not order the two.
 func (d *decider) isOvertaken(n *plan.Node) bool {
 	v := d.ledgerOf(n)
-	if d.own == nil || d.label == "" || !n.Replaces() || !d.facts.Command.OwnsLabel(v.Replacer) {
+	isNamedRetry := d.own != nil && d.label != ""
+	if !isNamedRetry || !n.Replaces() || !d.facts.Command.OwnsLabel(v.Replacer) {
 		return false
 	}
 	follows := d.own.Follows[runs.Key(d.graph, n)]
@@ -76,7 +95,8 @@ func (d *decider) isOvertaken(n *plan.Node) bool {
 }
 
 func (d *decider) skip(n *plan.Node, o runs.Output, hasRun bool) {
-	d.Actions[n.ID], d.Partial = Skip, d.Partial || o.State != runs.Begun
+	d.Actions[n.ID] = Skip
+	d.Partial = d.Partial || o.State != runs.Begun
 	if o.Pending() {
 		d.Found = append(d.Found, o.ID)
 	}
@@ -95,14 +115,15 @@ func (d *decider) mustGiveUp(n *plan.Node, o runs.Output) bool {
 	case o.State == runs.Lost, v != nil && v.Undone[o.ID]:
 		return true
 	case v == nil:
-	case o.State == runs.Committing && (v.Lost || d.label == "" && v.ForgetsCommits()): // it may have moved the position
+	case o.State == runs.Committing && (v.Lost || d.mayHaveForgotten(v)): // it may have moved the position
 	case Tracks(d.graph, n) && v.Outdates(o.Consumes, o.Update):
 		return true
 	}
 	// A connector without state can't settle a doubt if it refuses, and a cluster can't tell lost files from a missing
 	// mount.
 	unsettled := o.State == runs.Committing && (v == nil || n.WritesFiles())
-	return d.spec.Recompute && d.own.Args == d.graph.Args && (o.State == runs.Refused || unsettled)
+	mayRecompute := d.spec.Recompute && d.own.Args == d.graph.Args
+	return mayRecompute && (o.State == runs.Refused || unsettled)
 }
 
 func (d *decider) giveUp(n *plan.Node, o runs.Output) {
@@ -112,7 +133,10 @@ func (d *decider) giveUp(n *plan.Node, o runs.Output) {
 
 // fence makes the job decide again if a commit in doubt turns out to be published when its staged files are removed.
 func (d *decider) fence(n *plan.Node, o runs.Output) {
-	if n != nil && n.WritesFiles() && o.State == runs.Committing && !d.hasCommit(n, o) {
+	if n == nil || !n.WritesFiles() {
+		return
+	}
+	if o.State == runs.Committing && !d.hasCommit(n, o) {
 		if d.Fences == nil {
 			d.Fences = map[string]int{}
 		}

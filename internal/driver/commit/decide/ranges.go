@@ -67,7 +67,8 @@ func (d *decider) agree(s Source) (Range, error) {
 		stored := d.ledgerOf(n).Positions[key]
 		adoptsLoad = adoptsLoad || stored != "" && stored != at
 		d.checkArguments(n, s, at)
-		if first != nil && at != r.From && (!adopt || adoptsLoad) {
+		disagrees := first != nil && at != r.From
+		if disagrees && (!adopt || adoptsLoad) {
 			advice := "redo the runs that an output lacks, as fletch runs list shows them; or " + newfiles.RebuildAdvice
 			if !adopt {
 				advice += "; or run it once with --adopt, which continues at the position of the first output that " +
@@ -77,12 +78,14 @@ func (d *decider) agree(s Source) (Range, error) {
 				s.Node, first.Sink.Path, s.Name, r.From, n.Sink.Path, at, advice)
 		}
 		if first == nil || r.From == "" {
-			first, r.From, r.Mark = n, at, d.ledgerOf(n).Positions[manifest.MarkPrefix+key]
+			first = n
+			r.From, r.Mark = at, d.ledgerOf(n).Positions[manifest.MarkPrefix+key]
 		}
 	}
 	for _, n := range d.having(Compute) {
 		v, key := d.ledgerOf(n), r.Keys[n.ID]
-		if adopt && r.From != "" && (v.Positions[key] != r.From || ownerOf(v, key) != d.graph.Job) {
+		continues := v.Positions[key] == r.From && ownerOf(v, key) == d.graph.Job
+		if adopt && r.From != "" && !continues {
 			d.AdoptsLostRows = false
 			d.warn("--adopt skips the rows of %s up to %.100q for %s, and repeats any later ones that it has",
 				s.Name, r.From, n.Sink.Path)
@@ -118,7 +121,7 @@ func (d *decider) positionIn(n *plan.Node, s Source) (key, at string, err error)
 	}
 	why, upTo := d.whyLoaded(n, s, known)
 	switch {
-	case why == "" || d.spec.Reread || known && upTo == at:
+	case why == "", d.spec.Reread, known && upTo == at:
 		return key, at, nil
 	case d.graph.Adopt:
 		return key, upTo, nil
@@ -172,7 +175,8 @@ func (d *decider) formerNames(n *plan.Node) (keys []string) {
 			return key == name || key == d.ownKey(name)
 		})
 		renamed := slices.ContainsFunc(d.Updates[n.ID].Positions, func(a plan.Advance) bool { return a.Source == key })
-		if ok && root.Job == d.graph.Job && !current && !renamed {
+		isOwn := ok && root.Job == d.graph.Job
+		if isOwn && !current && !renamed {
 			keys = append(keys, key)
 		}
 	}
@@ -213,7 +217,8 @@ func (d *decider) whyLoaded(n *plan.Node, s Source, known bool) (why, upTo strin
 	for _, e := range v.Loads {
 		i := slices.IndexFunc(e.Inputs, func(in ledger.Input) bool { return in.Name == s.Name })
 		// A backfill of old partitions reads the latest snapshot too.
-		if i >= 0 && n.Appends() && (!known || e.Number > v.Since && !e.ReplacesPartitions()) {
+		mayBeAhead := !known || e.Number > v.Since && !e.ReplacesPartitions()
+		if i >= 0 && n.Appends() && mayBeAhead {
 			version := e.Inputs[i].Version // a connector has none
 			why = fmt.Sprintf("a full load of %s by %v: if it has the rows up to %s", s.Name, e.Run, cmp.Or(version, "now"))
 			return why, cmp.Or(version, s.Latest)

@@ -23,7 +23,8 @@ func (d *decider) chooseRepair() (err error) {
 		d.completeRepair()
 		return nil
 	}
-	if d.spec.Redo && d.own != nil && d.own.Repair == plan.Rebuild && d.own.PendingIn(d.sinks) {
+	isRebuilding := d.own.IsRepairing() && d.own.Repair == plan.Rebuild
+	if d.spec.Redo && isRebuilding && d.own.PendingIn(d.sinks) {
 		return errUnfinished
 	}
 	if err := d.passOthers(); err != nil {
@@ -111,7 +112,8 @@ func (d *decider) finishRepair() error {
 	}
 	for _, n := range d.graph.CommitOrder() {
 		o := d.own.Output(runs.Key(d.graph, n))
-		if o.Pending() && (d.mustGiveUp(n, o) || o.State == runs.Refused && !d.hasCommit(n, o)) {
+		isRefused := o.State == runs.Refused && !d.hasCommit(n, o)
+		if o.Pending() && (isRefused || d.mustGiveUp(n, o)) {
 			return fault.Stopf("the %s of %v has not written %s: repeat it (--id %s --%[1]s), or %[5]s",
 				d.own.Repair, d.own, n.Sink.Path, d.own.ID(), abandonAdvice(d.own))
 		}
@@ -130,10 +132,7 @@ func (d *decider) completeRepair() {
 			d.skip(n, o, true)
 			continue
 		}
-		d.Actions[n.ID], d.Staged = Complete, append(d.Staged, o.Totals(n.ID))
-		if o.State == runs.Committing {
-			d.InDoubt = append(d.InDoubt, o.ID)
-		}
+		d.complete(n, o)
 	}
 	d.Seen = runs.Decisions(d.graph, d.facts.Runs, d.Try)
 	d.warn("this job completes the commit of the %s of %v", d.own.Repair, d.Run)
@@ -156,7 +155,7 @@ func (d *decider) chooseRepairRanges() error {
 			if err != nil {
 				return err
 			}
-			r.From, r.To, r.Stays, r.Pinned = read.From, read.To, read.Stays, true
+			r = Range{From: read.From, To: read.To, Pinned: true, Keys: r.Keys, Stays: read.Stays}
 		}
 		d.Ranges[s.ID] = r
 	}
@@ -202,7 +201,8 @@ func (d *decider) checkStagedRepair(l *Listing) error {
 	}
 	differs := func(in ledger.Input) bool {
 		version, known := staged[in.Name]
-		return version != in.Version && (known || d.spec.Rebuild || in.Use == ledger.Loaded || !d.graph.OnlyNew())
+		readsAll := d.spec.Rebuild || !d.graph.OnlyNew() || in.Use == ledger.Loaded
+		return version != in.Version && (known || readsAll)
 	}
 	listed := slices.Concat(l.Present.Tracked, l.Loaded)
 	changed := slices.ContainsFunc(listed, differs)

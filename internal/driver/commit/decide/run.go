@@ -2,7 +2,6 @@ package decide
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"fletch/fault"
@@ -23,37 +22,48 @@ func (d *decider) chooseRun() error {
 	if err := d.identify(); err != nil {
 		return err
 	}
-	if d.own != nil && d.own.Repair != "" && d.own.PendingIn(d.sinks) {
+	if d.own.IsRepairing() && d.own.PendingIn(d.sinks) {
 		return d.finishRepair()
 	}
 	if err := cmp.Or(d.chooseActions(), d.passOthers(), d.checkName()); err != nil {
 		return err
 	}
-	d.Seen, d.Admitted = runs.Decisions(d.graph, d.facts.Runs, d.Try), true
+	d.Seen = runs.Decisions(d.graph, d.facts.Runs, d.Try)
+	d.Admitted = true
 	d.describe()
 	return d.continueRun()
 }
 
+// identify sets the identity of the run: that of the record's run if the job continues one, and otherwise the command's.
 func (d *decider) identify() error {
 	g := d.graph
 	d.own, d.Dead = d.findOwn(), d.facts.Dead
 	if err := cmp.Or(runs.CheckIdle(g, d.facts.Runs, d.Dead, d.own), d.checkDestinations()); err != nil {
 		return err
 	}
-	d.Run, d.Retries = runs.Identity{Name: d.spec.ID, Args: g.Args, Submitted: g.Submitted}, d.own != nil
+	d.Run = runs.Identity{Name: d.spec.ID, Args: g.Args, Submitted: g.Submitted}
+	d.Retries = d.own != nil
 	switch {
-	case d.own == nil && d.spec.Finishes: // somebody else has finished it
+	case !d.Retries && d.spec.Finishes: // another job has finished the run meanwhile
 		d.Run.Name = ""
-	case d.own == nil:
-	case d.own.Args == g.Args || d.spec.Finishes || d.own.Repair != "" && d.own.IsDecided():
+	case !d.Retries:
+	case d.keepsArguments():
 		d.Run = d.own.Identity
 	case d.own.IsDecided():
 		return d.otherArguments()
-	default:
-		d.Run.Submitted, d.Corrects = d.own.Submitted, &d.own.Identity
+	default: // the user has corrected the arguments of a failed try
+		d.Run.Submitted = d.own.Submitted
+		d.Corrects = &d.own.Identity
 	}
 	d.label = d.Run.Label(g.Job)
 	return nil
+}
+
+// keepsArguments reports whether the recorded run keeps its arguments: the command has the same ones, or only completes
+// a commit. That of a repair may have had any.
+func (d *decider) keepsArguments() bool {
+	isDecidedRepair := d.own.Repair != "" && d.own.IsDecided()
+	return d.own.Args == d.graph.Args || d.spec.Finishes || isDecidedRepair
 }
 
 // findOwn returns the run in the record that the job continues, or nil.
@@ -128,8 +138,9 @@ func (d *decider) checkRepeated() error {
 // isRepeatedIn reports whether an output has the rows of the run from a command with other arguments.
 func (d *decider) isRepeatedIn(n *plan.Node) bool {
 	keepsRows := n.Appends() || n.WritesFiles() && !n.Replaces()
-	return keepsRows && !d.graph.OnlyNew() && !d.spec.Finishes &&
-		slices.ContainsFunc(d.ledgerOf(n).SameName, func(e ledger.Entry) bool { return d.facts.Command.Repeats(e.Run) })
+	isOwnLoad := !d.graph.OnlyNew() && !d.spec.Finishes
+	repeats := func(e ledger.Entry) bool { return d.facts.Command.Repeats(e.Run) }
+	return keepsRows && isOwnLoad && slices.ContainsFunc(d.ledgerOf(n).SameName, repeats)
 }
 
 // continueRun gives a retry the time and the files of the first try.
@@ -138,14 +149,16 @@ func (d *decider) continueRun() error {
 	if own == nil {
 		return nil
 	}
-	if d.spec.Finishes && d.computes() {
-		if own.Args != g.Args || slices.ContainsFunc(g.Nodes, func(n plan.Node) bool { return n.ReadsStdin() }) {
-			return fault.Stopf("%v, of %s, has lost what it had staged, and only its own command has the arguments and the "+
-				"input to compute that again: repeat it first; or %s", own, d.age(own), abandonAdvice(own))
-		}
+	sameArguments := own.Args == g.Args
+	readsStdin := slices.ContainsFunc(g.Nodes, func(n plan.Node) bool { return n.ReadsStdin() })
+	hasInput := sameArguments && !readsStdin
+	if d.spec.Finishes && d.computes() && !hasInput {
+		return fault.Stopf("%v, of %s, has lost what it had staged, and only its own command has the arguments and "+
+			"the input to compute that again: repeat it first; or %s", own, d.age(own), abandonAdvice(own))
 	}
-	ofAnotherCommand := d.spec.Finishes && (own.Name == "" || own.Name != d.spec.ID || own.Args != g.Args)
-	if !d.computes() && (ofAnotherCommand || len(d.Staged) == 0) {
+	sameCommand := own.Name != "" && own.Name == d.spec.ID && sameArguments
+	completesOwnCommit := len(d.Staged) > 0 && (sameCommand || !d.spec.Finishes)
+	if !d.computes() && !completesOwnCommit { // the time of the first try does not matter
 		return nil
 	}
 	if own.Submitted != g.Submitted {
@@ -169,19 +182,7 @@ func (d *decider) describe() {
 		d.warn("this job resumes %v, whose data is from %s", d.Run, d.age(d.own))
 	}
 	if len(skipped) == len(d.graph.Sinks()) {
-		why := "has already succeeded"
-		if d.replacesAll() || !d.graph.OnlyNew() && d.ledgerOf(skipped[0]).Replacer != "" {
-			why += ", or a later run has replaced its outputs"
-		}
-		if !d.spec.Finishes {
-			d.note("%v %s: nothing is written", d.Run, why)
-		}
-		if d.own != nil && d.own.Repair != "" && !d.own.IsDecided() {
-			d.Notes = append(d.Notes, fmt.Sprintf("its last %s has failed: add --%[1]s to repeat that", d.own.Repair))
-		}
-		if !d.spec.Finishes && d.spec.Recompute && d.Run.Name != "" && !d.Retries {
-			d.warn("--recompute does not change the rows of a run that has succeeded: --redo does")
-		}
+		d.describeDone(skipped[0])
 		return
 	}
 	for _, n := range skipped {
@@ -193,5 +194,24 @@ func (d *decider) describe() {
 	}
 	for _, n := range d.having(Complete) {
 		d.Notes = append(d.Notes, n.Sink.Path+" gets the records that an earlier try has staged")
+	}
+}
+
+// describeDone explains a job that skips all its outputs, of which first is one.
+func (d *decider) describeDone(first *plan.Node) {
+	if !d.spec.Finishes {
+		why := "has already succeeded"
+		wasReplaced := !d.graph.OnlyNew() && d.ledgerOf(first).Replacer != ""
+		if d.replacesAll() || wasReplaced {
+			why += ", or a later run has replaced its outputs"
+		}
+		d.note("%v %s: nothing is written", d.Run, why)
+	}
+	if d.Retries && d.own.Repair != "" && !d.own.IsDecided() {
+		d.note("its last %s has failed: add --%[1]s to repeat that", d.own.Repair)
+	}
+	hasSucceeded := d.Run.Name != "" && !d.Retries
+	if hasSucceeded && d.spec.Recompute {
+		d.warn("--recompute does not change the rows of a run that has succeeded: --redo does")
 	}
 }

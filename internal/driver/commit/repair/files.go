@@ -164,7 +164,8 @@ func some(names []string) string {
 func (t *Target) CheckNew(files []newfiles.File, chosen Choice) error {
 	for _, f := range files {
 		in := chosen.Recorded[f.Name]
-		if f.MayRepeat || in.Use != ledger.Consumed || in.Was != "" {
+		isMovedOrSkipped := in.Use != ledger.Consumed || in.Was != ""
+		if f.MayRepeat || isMovedOrSkipped {
 			continue
 		}
 		original := f.Repeats

@@ -70,8 +70,8 @@ func (t *Target) mayBeMeant(e *ledger.Entry) bool {
 	lacksIt := func(o *Output) bool {
 		return !slices.ContainsFunc(o.History.Entries, func(its *ledger.Entry) bool { return its.Label() == e.Label() })
 	}
-	return e.Kind == ledger.Incremental || ledger.Nested(e.Outputs, t.Command.Outputs) ||
-		t.Recorded || !slices.ContainsFunc(t.Outputs, lacksIt)
+	sharesOutputs := ledger.Nested(e.Outputs, t.Command.Outputs) || !slices.ContainsFunc(t.Outputs, lacksIt)
+	return e.Kind == ledger.Incremental || t.Recorded || sharesOutputs
 }
 
 // findUndone looks for a run that no output has any more.
@@ -163,7 +163,10 @@ func (t *Target) isLaterReplacer(e *ledger.Entry) bool {
 }
 
 func (t *Target) check(o *Output) error {
-	if t.Graph.OnlyNew() && (o.View.Lost || o.View.Ahead || o.View.Recreated || o.View.Unrecorded && o.Appends()) {
+	v := o.View
+	isBehind := v.Lost || v.Ahead || v.Recreated
+	hasUnrecordedRows := v.Unrecorded && o.Appends()
+	if t.Graph.OnlyNew() && (isBehind || hasUnrecordedRows) {
 		return t.Refuse("%v does not know all inputs of its rows", o)
 	}
 	var rows int64
@@ -174,7 +177,8 @@ func (t *Target) check(o *Output) error {
 		rows += e.Rows
 	}
 	isErased := func(e *ledger.Entry) bool {
-		return e.Rows > 0 && !slices.Contains(o.Redone, e) && (len(o.Redone) > 0 || !e.Replaces)
+		isEarlierResult := len(o.Redone) == 0 && e.Replaces
+		return e.Rows > 0 && !slices.Contains(o.Redone, e) && !isEarlierResult
 	}
 	hasOtherParts := len(o.Redone) > 0 && (o.View.Rows > rows || o.View.Foreign)
 	if o.Replaces() && (hasOtherParts || slices.ContainsFunc(o.History.Present(), isErased)) {
@@ -191,11 +195,13 @@ func (t *Target) checkLacking(o *Output) error {
 	for _, e := range o.History.Entries {
 		fate, by := o.History.Fate(e)
 		// A job that has finished the run with other arguments has not stored its name.
-		if e.Job == t.Command.Job && e.Name == "" && e.Submitted == t.Submitted && o.History.Has(e) {
+		isRunWithoutName := e.Job == t.Command.Job && e.Name == "" && e.Submitted == t.Submitted
+		if isRunWithoutName && o.History.Has(e) {
 			return t.Refuse("%v has the rows of %s from run %s: redo that run for this output alone",
 				o, t.Command.Name, e.ID())
 		}
-		if fate != ledger.Undone && t.isLaterReplacer(e) && !e.Rewrites && !t.isOfRun(e) {
+		hasErasedRun := t.isLaterReplacer(e) && !e.Rewrites && !t.isOfRun(e)
+		if fate != ledger.Undone && hasErasedRun {
 			return t.Refuse("%v has replaced all rows of %v since", e.Run, o)
 		} else if t.isOfRun(e) && fate == ledger.Replaced {
 			return t.Refuse("%v has replaced all rows of %v since", by.Run, o)
@@ -213,7 +219,8 @@ func (t *Target) checkLacking(o *Output) error {
 	}
 	// The redo replaces even a directory that the job only creates, so a mistaken path must not cost its rows.
 	wasOutput := func(e *ledger.Entry) bool { return slices.Contains(e.Outputs, o.Key) }
-	if o.Replaces() && (o.View.Job != "" || o.View.Unrecorded) && !slices.ContainsFunc(t.origins, wasOutput) {
+	exists := o.View.Job != "" || o.View.Unrecorded
+	if o.Replaces() && exists && !slices.ContainsFunc(t.origins, wasOutput) {
 		return fault.Stopf("%v exists, and was no output of run %s: correct the job's arguments, or remove it",
 			o, t.Command.Name)
 	}

@@ -79,10 +79,8 @@ func (r *Run) PendingIn(sinks map[string]*plan.Node) bool {
 // IsDecided reports whether a try of the run has decided to commit.
 func (r *Run) IsDecided() bool { return r.Has(Decided, Committing, Refused, Lost, Published) }
 
-// IsRepairing reports whether a repair of the run has left some outputs to be written.
-func (r *Run) IsRepairing() bool {
-	return r.Repair != "" && r.IsPending()
-}
+// IsRepairing reports whether a repair of the run has left some outputs to be written. r may be nil.
+func (r *Run) IsRepairing() bool { return r.IsPending() && r.Repair != "" }
 
 // IsNamedBy reports whether a job's --id means the run: it has that name, and the job's arguments or outputs.
 func (r *Run) IsNamedBy(g *plan.Graph) bool {
