@@ -46,9 +46,8 @@ const (
 	RunRunning    RunState = "running"    // a job holds its lease, and is not known to have ended
 	RunUnfinished RunState = "unfinished" // its commit has begun
 	RunFailed     RunState = "failed"     // before its commit
-	RunAbandoned  RunState = "abandoned"
-	RunUndone     RunState = "undone"   // by restores of its outputs
-	RunReplaced   RunState = "replaced" // by a later run
+	RunUndone     RunState = "undone"     // by restores of its outputs
+	RunReplaced   RunState = "replaced"   // by a later run
 )
 
 // RunOutput is what one output has of a run.

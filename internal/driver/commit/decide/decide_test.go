@@ -2,12 +2,14 @@ package decide_test
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"fletch/fault"
+	"fletch/internal/base/files/consumed"
 	"fletch/internal/base/files/ledger"
 	"fletch/internal/base/plan"
 	"fletch/internal/driver/commit/decide"
@@ -37,17 +39,33 @@ func phrases(texts ...string) []string { return texts }
 const submitted = 100
 
 // newWorld returns an unnamed job that appends to empty directories.
-func newWorld(outputs ...string) *world {
+func newWorld(t *testing.T, outputs ...string) *world {
+	t.Helper()
 	g := &plan.Graph{Job: "job", Args: "args", Submitted: submitted, Run: &plan.RunSpec{}}
 	g.Nodes = make([]plan.Node, 0, 8) // the facts point to them
 	w := &world{decide.Facts{Graph: g, Record: "the record", Ledgers: map[int]*ledger.View{}}}
+	w.KeepsState = map[int]bool{}
 	w.Command = ledger.Run{Job: g.Job, Args: g.Args, Sources: "sources", Outputs: outputs}
 	for _, path := range outputs {
 		n := w.add(plan.Node{Kind: plan.Sink, Sink: &plan.Location{Path: path, Mode: plan.Append}})
-		w.Ledgers[n.ID] = &ledger.View{Name: path}
-		w.Ledgers[n.ID].Positions = map[string]string{}
+		w.KeepsState[n.ID] = true
+		w.Ledgers[n.ID] = emptyView(t, path, w.Command)
 	}
 	return w
+}
+
+func emptyView(t *testing.T, path string, r ledger.Run) *ledger.View {
+	t.Helper()
+	l, err := ledger.Open(path, consumed.Output{}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	v, err := l.View(t.Context(), r, ledger.Scope{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	v.Positions = map[string]string{}
+	return v
 }
 
 func (w *world) add(n plan.Node) *plan.Node {
@@ -125,14 +143,15 @@ func check(t *testing.T, scenarios []scenario, outputs ...string) {
 	t.Helper()
 	for _, s := range scenarios {
 		t.Run(s.name, func(t *testing.T) {
-			w := newWorld(outputs...)
+			w := newWorld(t, outputs...)
 			for _, apply := range s.given {
 				apply(w)
 			}
 			switch d, err := decide.Decide(w.Facts); {
 			case err != nil:
-				if s.stops == "" || !strings.Contains(err.Error(), s.stops) || fault.ClassOf(err) != fault.Permanent {
-					t.Errorf("error %q of class %v, want %q", err, fault.ClassOf(err), s.stops+s.want)
+				isStop := fault.IsStop(err) || errors.As(err, new(*plan.UnfinishedError))
+				if s.stops == "" || !strings.Contains(err.Error(), s.stops) || !isStop {
+					t.Errorf("error %q (a stop: %v), want %q", err, isStop, s.stops+s.want)
 				}
 			case w.summary(d) != s.want:
 				t.Errorf("got %q, want %q", w.summary(d), s.stops+s.want)

@@ -23,54 +23,48 @@ func lists(size int64) change {
 	}
 }
 
-func lateFile(w *world)   { w.Listing.Late = []ledger.Input{{Name: "/in/late"}} }
+func lateFile(w *world)   { w.Listing.Late = []string{"/in/late"} }
 func onlyHashes(w *world) { w.Runs[0].Inputs = nil }
 
-func followed(w *world) {
-	w.Positions = map[int][]plan.Root{w.Graph.Sinks()[1].ID: {{Job: "nightly", Path: "/in/"}}}
-}
-
-func TestRefreshAfterHalfACommit(t *testing.T) {
-	check(t, []scenario{{
-		name:  "stop",
-		given: given(named, halfLost, lists(1), lateFile, followed),
-		stops: "would erase any rows that job nightly",
-	}, {
-		name:  "recompute",
-		given: given(named, halfLost, lists(1), lateFile, followed, recompute),
-		want:  "skip, compute, gives up [staged1], all files",
-		warns: phrases("again for", "reads all that is there now"),
-	}}, "/a", "/b")
-}
+func rereads(w *world) { w.Graph.Nodes[2].Source.Rereads = true }
 
 func TestFilesOfRetry(t *testing.T) {
 	check(t, []scenario{{
 		name:  "late file",
 		given: given(named, tried(), lists(1), lateFile),
-		want:  "compute, compute",
-		warns: phrases("resumes", "did not read: /in/late"),
-	}, {
-		name:  "changed before the decision",
-		given: given(named, tried(), lists(2), lateFile),
 		want:  "compute, compute, all files",
 		warns: phrases("resumes", "reads all that is there now"),
 	}, {
-		name:  "changed after staging",
-		given: given(named, halfStaged, lists(2)),
-		want:  "skip, complete",
-		warns: phrases("completes", "since it staged its rows: /in/first"),
+		name:  "unchanged",
+		given: given(named, tried(), lists(1)),
+		want:  "compute, compute",
+		warns: phrases("resumes"),
+	}, {
+		name:  "late file after half a commit",
+		given: given(named, halfLost, lists(1), lateFile),
+		want:  "skip, compute, gives up [staged1]",
+		warns: phrases("computes /b again"),
+	}, {
+		name:  "changed before the decision",
+		given: given(named, tried(), lists(2)),
+		want:  "compute, compute, all files",
+		warns: phrases("resumes", "reads all that is there now"),
 	}, {
 		name:  "changed and needed",
 		given: given(named, halfLost, lists(2)),
-		stops: "/in/first: these files have changed",
+		stops: "/in/first changed or vanished",
 	}, {
 		name:  "changed and needed, with a record that lacks the inputs",
 		given: given(named, halfLost, lists(2), onlyHashes),
-		stops: ": files have changed",
+		stops: ": files changed or vanished",
 	}, {
 		name:  "changed and needed, recompute",
 		given: given(named, halfLost, lists(2), lateFile, recompute),
-		want:  "skip, compute, gives up [staged1], all files",
-		warns: phrases("computes /b again", "/in/late are new, and /in/first"),
+		stops: "redo the run (--id monday --redo)",
+	}, {
+		name:  "a lookup table has changed",
+		given: given(named, halfLost, lists(2), rereads),
+		want:  "skip, compute, gives up [staged1]",
+		warns: phrases("computes /b again"),
 	}}, "/a", "/b")
 }

@@ -11,17 +11,6 @@ import (
 	"fletch/internal/driver/commit/runs"
 )
 
-func lost(w *world)      { w.Ledgers[0].Lost = true }
-func ahead(w *world)     { w.Ledgers[0].Ahead = true }
-func untracked(w *world) { w.Ledgers[0].Untracked = true }
-func truncated(w *world) { w.Ledgers[0].Truncated = true }
-func replaced(w *world)  { w.Ledgers[0].Replaced = true }
-func foreign(w *world)   { w.Ledgers[0].Foreign = true }
-
-func restored(w *world) {
-	w.Ledgers[0].Restored = []*ledger.Entry{{Job: "job", Name: "sunday"}}
-}
-
 // writtenAt gives the first output another run of the job.
 func writtenAt(began int64) change {
 	return func(w *world) {
@@ -37,55 +26,6 @@ func replacedWithoutEntry(w *world) {
 }
 
 func partitioned(w *world) { w.Graph.Nodes[0].Sink.Table = true }
-
-func TestChangesByOtherPrograms(t *testing.T) {
-	check(t, []scenario{{
-		name:  "restore of unknown commits",
-		given: given(queue, ahead),
-		stops: "whose inputs it has not recorded",
-	}, {
-		name:  "restore of unknown commits, adopt",
-		given: given(queue, ahead, adopt),
-		want:  "compute, from the start, adopts lost rows",
-		warns: phrases("--adopt skips the rows that a restore of /a"),
-	}, {
-		name:  "restore of a full load",
-		given: given(named, restored),
-		want:  "compute",
-		warns: phrases("has undone run sunday of job job: repeat their commands"),
-	}, {
-		name:  "lost names",
-		given: given(named, lost),
-		stops: "has lost the names of its runs",
-	}, {
-		name:  "lost names, reread",
-		given: given(named, lost, reread),
-		want:  "compute",
-	}, {
-		name:  "truncated",
-		given: given(named, truncated),
-		want:  "compute",
-		warns: phrases("/a is empty"),
-	}, {
-		name:  "truncated before it is replaced",
-		given: given(named, truncated, writes(plan.Replaces)),
-		want:  "compute",
-	}, {
-		name:  "replaced",
-		given: given(queue, at(0, "job", "queue", "5"), replaced),
-		want:  "compute, from 5",
-		warns: phrases("/a was replaced since the last run"),
-	}, {
-		name:  "foreign rows",
-		given: given(queue, foreign),
-		want:  "compute, from the start",
-		warns: phrases("/a has rows of unknown origin"),
-	}, {
-		name:  "foreign rows and upserts",
-		given: given(queue, foreign, writes(plan.Upserts)),
-		want:  "compute, from the start",
-	}}, "/a")
-}
 
 func TestLateRetry(t *testing.T) {
 	check(t, []scenario{{
@@ -106,13 +46,17 @@ func TestLateRetry(t *testing.T) {
 	}, {
 		name:  "upserts",
 		given: given(named, writes(plan.Upserts), tried(), writtenAt(submitted+1)),
+		stops: "would overwrite its values",
+	}, {
+		name:  "upserts after an earlier run",
+		given: given(named, writes(plan.Upserts), tried(), writtenAt(submitted-1)),
 		want:  "compute",
-		warns: phrases("resumes", "may overwrite its values"),
+		warns: phrases("resumes"),
 	}, {
 		name:  "partitions",
 		given: given(named, writes(plan.Upserts), partitioned, tried(), writtenAt(submitted+1)),
 		want:  "compute",
-		warns: phrases("resumes", "the partitions that it has replaced stay"),
+		warns: phrases("resumes"),
 	}}, "/a")
 }
 
@@ -131,7 +75,7 @@ func TestOrderOfReplacers(t *testing.T) {
 	} {
 		for _, began := range []int64{earlier, later, unknown} {
 			for _, latest := range []int64{began, later + 1} { // a run that appends, or that the replacer has overwritten
-				w := newWorld("/a")
+				w := newWorld(t, "/a")
 				for _, apply := range given(named, writes(plan.Replaces), tried()) {
 					apply(w)
 				}
@@ -149,7 +93,7 @@ func TestOrderOfReplacers(t *testing.T) {
 
 // A run that is slow to list can find the unfinished commit of a later one, which must then overtake it.
 func TestFirstTryDoesNotFollowAPendingRun(t *testing.T) {
-	w := newWorld("/a")
+	w := newWorld(t, "/a")
 	for _, apply := range given(named, writes(plan.Replaces), tried(runs.Decided)) {
 		apply(w)
 	}

@@ -35,7 +35,7 @@ func at(sink int, job, key, position string) change {
 func marked(w *world) { w.Ledgers[0].Positions["fletch.mark /t"] = "m" }
 
 func loaded(w *world) {
-	w.Ledgers[0].Loads = []*ledger.Entry{{Number: 1, Inputs: []ledger.Input{{Name: "/t", Version: "3 id"}}}}
+	w.Ledgers[0].Loads = []*ledger.Entry{{Number: 1, Kind: ledger.Full, Inputs: []ledger.Input{{Name: "/t", Version: "3 id"}}}}
 }
 
 func consumedFiles(job, dir string) change {
@@ -69,14 +69,8 @@ func TestPosition(t *testing.T) {
 		want:  "compute, from 5",
 	}, {
 		name:  "an earlier load does not rewind",
-		given: given(table, loaded, at(0, "job", "/t", "5 id"), adopt, func(w *world) { w.Ledgers[0].Advanced = 2 }),
+		given: given(table, loaded, at(0, "job", "/t", "5 id"), adopt, func(w *world) { w.Ledgers[0].Since = 2 }),
 		want:  "compute, from 5 id, adopts lost rows",
-	}, {
-		name: "a full load after incremental runs",
-		given: given(named, at(0, "job", "/t", "5 id"), func(w *world) {
-			w.Listing = &decide.Listing{Loaded: []ledger.Input{{Name: "/t"}}}
-		}),
-		stops: "let those read the rest",
 	}, {
 		name:  "one source twice",
 		given: given(table, table),
@@ -84,15 +78,40 @@ func TestPosition(t *testing.T) {
 	}}, "/a")
 }
 
+// readWith says that the job's last run had a value for --region.
+func readWith(region string) change {
+	return func(w *world) {
+		v, earlier := w.Ledgers[0], ledger.Entry{Args: "earlier", Flags: plan.Flags{"region": region}}
+		v.Since, v.Arguments = 1, earlier.Arguments()
+	}
+}
+
+func TestPositionOfOtherArguments(t *testing.T) {
+	check(t, []scenario{{
+		name:  "no flag",
+		given: given(queue, at(0, "job", "queue", "5"), readWith("north")),
+		stops: `add job.IgnoreFlags("region")`,
+	}, {
+		name:  "adopt",
+		given: given(queue, at(0, "job", "queue", "5"), readWith("north"), adopt),
+		want:  "compute, from 5, adopts lost rows",
+		warns: phrases("runs with other arguments"),
+	}, {
+		name:  "nothing is skipped",
+		given: given(queue, readWith("north")),
+		want:  "compute, from the start",
+	}}, "/a")
+}
+
 func TestOutputsDisagree(t *testing.T) {
 	check(t, []scenario{{
 		name:  "no flag",
 		given: given(queue, at(0, "job", "queue", "5"), at(1, "job", "queue", "7")),
-		stops: "for each output alone",
+		stops: "redo the runs that an output lacks",
 	}, {
 		name:  "adopt after a refresh of one",
 		given: given(table, loaded, at(0, "job", "/t", "2 id"), at(1, "job", "/t", "2 id"), adopt),
-		stops: "for each output alone",
+		stops: "redo the runs that an output lacks",
 	}, {
 		name:  "adopt for a new output",
 		given: given(queue, at(1, "job", "queue", "7"), adopt),
@@ -173,8 +192,9 @@ func TestRenamedSource(t *testing.T) {
 func refreshed(e ledger.Entry) change {
 	return func(w *world) {
 		v := w.Ledgers[0]
-		e.Number, e.Inputs = 2, v.Loads[0].Inputs
-		v.Advanced, v.Loads[0] = 1, &e
+		e.Number = 2
+		e.Inputs = v.Loads[0].Inputs
+		v.Since, v.Loads[0] = 1, &e
 	}
 }
 
@@ -200,17 +220,20 @@ func TestRowsWithoutPosition(t *testing.T) {
 	}, {
 		name:  "refresh of partitions",
 		given: given(table, loaded, at(0, "job", "/t", "2 id"), refreshed(ledger.Entry{Files: partition})),
-		want:  "compute, from 2 id",
-		warns: phrases("has replaced partitions"),
+		stops: "has overwritten rows of /a",
+	}, {
+		name:  "refresh of partitions, adopt",
+		given: given(table, loaded, at(0, "job", "/t", "2 id"), refreshed(ledger.Entry{Files: partition}), adopt),
+		want:  "compute, from 2 id, adopts lost rows",
+		warns: phrases("--adopt accepts that"),
 	}, {
 		name:  "refresh of partitions up to the position",
 		given: given(table, loaded, at(0, "job", "/t", "3 id"), refreshed(ledger.Entry{Files: partition})),
-		want:  "compute, from 3 id",
+		stops: "has overwritten rows of /a",
 	}, {
 		name:  "refresh from other input",
 		given: given(queue, loaded, at(0, "job", "queue", "5"), refreshed(ledger.Entry{Replaces: true})),
-		want:  "compute, from 5",
-		warns: phrases("from other input"),
+		stops: "has overwritten rows of /a",
 	}, {
 		name:  "refresh from the output",
 		given: given(queue, loaded, at(0, "job", "queue", "5"), refreshed(ledger.Entry{Replaces: true, Rewrites: true})),
@@ -221,11 +244,11 @@ func TestRowsWithoutPosition(t *testing.T) {
 		want:  "compute, from the start",
 	}, {
 		name:  "full load without an entry",
-		given: given(table, untracked),
+		given: given(table, unrecorded),
 		stops: "has records, but no position",
 	}, {
 		name:  "full load without an entry, adopt",
-		given: given(table, untracked, adopt),
+		given: given(table, unrecorded, adopt),
 		want:  "compute, from 9 id",
 		warns: phrases("--adopt skips"),
 	}, {
@@ -276,7 +299,7 @@ func TestRangeOfRetry(t *testing.T) {
 		name:  "restored output",
 		given: given(named, queue, tried(), chose("3", "5"), at(0, "job", "queue", "1"), restored),
 		want:  "compute, from 1",
-		warns: phrases("resumes", "their inputs count as new"),
+		warns: phrases("resumes", "reads the input again"),
 	}}, "/a")
 }
 

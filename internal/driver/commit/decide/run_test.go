@@ -23,8 +23,8 @@ func halfLost(w *world) {
 func otherArguments(w *world) { w.Runs[0].Args = "other" }
 func noLedgers(w *world)      { w.Ledgers = nil }
 
-func namesake(sink int, r ledger.Run) change {
-	return func(w *world) { w.Ledgers[sink].Namesakes = []ledger.Entry{{Run: r}} }
+func sameName(sink int, r ledger.Run) change {
+	return func(w *world) { w.Ledgers[sink].SameName = []ledger.Entry{{Run: r}} }
 }
 
 func TestUnnamedRun(t *testing.T) {
@@ -89,23 +89,22 @@ func TestUnnamedRun(t *testing.T) {
 	}}, "/a", "/b")
 }
 
-func TestNamesakes(t *testing.T) {
+func TestNameWithOtherArguments(t *testing.T) {
 	check(t, []scenario{{
 		name:  "one more output",
-		given: given(named, namesake(0, ledger.Run{Sources: "sources", Outputs: []string{"/a"}})),
-		stops: "with only these outputs: /b",
+		given: given(named, sameName(0, ledger.Run{Sources: "sources", Outputs: []string{"/a"}})),
+		stops: "add --redo to write them to /b too",
 	}, {
 		name:  "another customer",
-		given: given(named, namesake(0, ledger.Run{Sources: "others", Outputs: []string{"/a", "/c"}})),
+		given: given(named, sameName(0, ledger.Run{Sources: "others", Outputs: []string{"/a", "/c"}})),
 		want:  "compute, compute",
 	}, {
 		name:  "without an entry in one output",
-		given: given(named, namesake(0, ledger.Run{})),
+		given: given(named, sameName(0, ledger.Run{})),
 		want:  "compute, compute",
-		warns: phrases("may get the same rows again"),
 	}, {
 		name:  "without an entry in all outputs",
-		given: given(named, namesake(0, ledger.Run{}), namesake(1, ledger.Run{})),
+		given: given(named, sameName(0, ledger.Run{}), sameName(1, ledger.Run{})),
 		stops: "had other arguments",
 	}}, "/a", "/b")
 }
@@ -117,7 +116,7 @@ func TestWithoutRecord(t *testing.T) {
 		want:  "compute, compute",
 	}, {
 		name:  "half a commit with a position",
-		given: given(named, queue, committed),
-		stops: "has published /a but not /b",
+		given: given(named, queue, committed, lacks(1, ledger.Entry{Name: "monday"})),
+		stops: "/b lacks the rows of run monday",
 	}}, "/a", "/b")
 }

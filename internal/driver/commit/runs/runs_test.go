@@ -174,7 +174,7 @@ func countIn(t *testing.T, path string) {
 
 func TestDamagedRecord(t *testing.T) {
 	for text, want := range map[string]string{
-		`{"format":3}`: "a later release",
+		`{"format":4}`: "a later release",
 		`{"format":1`:  "unexpected end",
 		`{"format":1,"runs":[{"outputs":[{"id":"../x","state":"begun"}]}]}`: "no job has written",
 	} {

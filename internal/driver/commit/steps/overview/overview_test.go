@@ -10,7 +10,6 @@ import (
 	"fletch/internal/base/files/ledger"
 	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/plan"
-	"fletch/internal/driver/commit/runs"
 	"fletch/report"
 )
 
@@ -89,47 +88,24 @@ func TestReadersLeaveOutRunsThatSkip(t *testing.T) {
 	}
 }
 
-func TestGapWhoseCommitHasHappened(t *testing.T) {
-	f := factsOf(t, nil, ledger.Entry{Commit: "mon"})
-	for commit, want := range map[string]report.RunState{"mon": report.RunSucceeded, "other": report.RunAbandoned} {
-		inDoubt := runs.Output{Key: runs.SinkKeys(f.Graph)[0], ID: commit, State: runs.Committing}
-		f.Gaps = []runs.Gap{{Name: "mon", Output: inDoubt}}
-		if have := Runs(f, false)[0].State; have != want {
-			t.Errorf("with a gap for the commit %s, the run is %s", commit, have)
-		}
-	}
-}
-
-func TestAdviceForSkippedRunThatNoOutputHas(t *testing.T) {
-	f := factsOf(t, nil, ledger.Entry{Commit: "tue", Skips: ledger.Skips{"mon": 1}})
-	f.Graph.Nodes = append(f.Graph.Nodes, plan.Node{Source: &plan.Input{OnlyNew: true}})
-	lost := runs.Output{Key: runs.SinkKeys(f.Graph)[0], ID: "other", State: runs.Lost}
-	f.Gaps = []runs.Gap{{Name: "mon", Output: lost}}
-	if first := Runs(f, false)[0]; first.RunID != "mon" || !strings.Contains(strings.Join(first.Notes, " "), "--rebuild") {
-		t.Errorf("the first run is %+v", first)
-	}
-}
-
-func TestAdviceForGaps(t *testing.T) {
+func TestAdviceForAnOutputThatLacksARun(t *testing.T) {
 	for _, c := range []struct {
-		abandoned plan.Repair
-		next      ledger.Kind
-		onlyNew   bool
-		want      string
+		next    ledger.Kind
+		onlyNew bool
+		want    string
 	}{
-		{"", ledger.Incremental, true, "--redo"},
-		{"", ledger.Copy, true, "--rebuild"},
-		{"", ledger.Copy, false, "new outputs"},
-		{plan.Redo, ledger.Incremental, true, "--redo"},
-		{plan.Redo, ledger.Copy, true, "--rebuild"},
-		{plan.Rebuild, ledger.Incremental, true, "--rebuild"},
+		{ledger.Incremental, true, "--redo"},
+		{ledger.Copy, true, "--rebuild"},
+		{ledger.Copy, false, "new outputs"},
 	} {
 		f := factsOf(t, nil, ledger.Entry{Commit: "mon", Rows: 1}, ledger.Entry{Commit: "next", Kind: c.next})
-		f.Graph.Nodes = append(f.Graph.Nodes, plan.Node{Source: &plan.Input{OnlyNew: c.onlyNew}})
-		lost := runs.Output{Key: runs.SinkKeys(f.Graph)[0], ID: "other", State: runs.Lost}
-		f.Gaps = []runs.Gap{{Name: "mon", Repair: c.abandoned, Output: lost}}
-		if notes := Runs(f, false)[0].Notes; len(notes) != 1 || !strings.Contains(notes[0], c.want) {
-			t.Errorf("%+v: the notes are %q", c, notes)
+		empty := factsOf(t, nil).Outputs[0]
+		empty.Sink.Sink.Path = "/empty"
+		f.Outputs = append(f.Outputs, empty)
+		f.Graph.Nodes = append(f.Graph.Nodes, *empty.Sink, plan.Node{Source: &plan.Input{OnlyNew: c.onlyNew}})
+		r := Runs(f, false)[0]
+		if r.State != report.RunPartial || len(r.Notes) != 1 || !strings.Contains(r.Notes[0], c.want) {
+			t.Errorf("%+v: the run is %s, with the notes %q", c, r.State, r.Notes)
 		}
 	}
 }
