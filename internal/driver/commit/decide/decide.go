@@ -103,6 +103,8 @@ type Decision struct {
 	// AdoptsLostRows says that --adopt applies to rows that a table no longer has, because it has not settled a position.
 	AdoptsLostRows bool
 	Files          newfiles.Result
+	// Accepted has the arguments that --adopt makes equivalent to the run's.
+	Accepted []ledger.Arguments
 	// Of a repair:
 	Target *repair.Target
 	Choice repair.Choice

@@ -131,6 +131,7 @@ func (w *world) summary(d decide.Decision) string {
 		add(r.Mark != "", "mark %s", r.Mark)
 		add(r.Keys[0] != "" && r.Keys[0] != s.Name, "as %s", r.Keys[0])
 	}
+	add(len(d.Accepted) > 0, "accepts arguments")
 	add(d.AdoptsLostRows, "adopts lost rows")
 	add(len(d.GivesUp) > 0, "gives up %v", d.GivesUp)
 	add(len(d.Fences) > 0, "fences")
@@ -147,6 +148,7 @@ func check(t *testing.T, scenarios []scenario, outputs ...string) {
 			for _, apply := range s.given {
 				apply(w)
 			}
+			_, _ = decide.Decide(w.Facts) //nolint:errcheck // a job asks twice, and must get the same answer
 			switch d, err := decide.Decide(w.Facts); {
 			case err != nil:
 				isStop := fault.IsStop(err) || errors.As(err, new(*plan.UnfinishedError))

@@ -29,6 +29,7 @@ func (d *decider) chooseFiles() (err error) {
 	if d.Files, err = newfiles.Choose(l.Tracked, request); err != nil {
 		return err
 	}
+	d.Accepted = append(d.Accepted, d.Files.Accepted...)
 	d.Warnings = append(d.Warnings, d.Files.Warnings...)
 	d.Notes = append(d.Notes, d.Files.Notes...)
 	if d.Pinned != nil && len(d.Files.Waiting) > 0 && d.graph.OnlyNew() {

@@ -101,7 +101,7 @@ func (d *decider) checkArguments(n *plan.Node, s Source, at string) {
 	case at == "" || d.Partial || v.Since == 0 || v.Equivalence.Includes(v.Arguments):
 	case d.graph.Adopt:
 		d.warn("--adopt skips the rows of %s that runs with other arguments have read for %s", s.Name, n.Sink.Path)
-		v.Equivalence.Accept(v.Arguments)
+		d.Accepted = append(d.Accepted, v.Arguments)
 	default:
 		why, advice := newfiles.OtherArguments(v.Arguments, d.facts.Command)
 		d.stops = append(d.stops, fmt.Errorf("%v: %s was read %s: %s", s.Node, s.Name, why, advice))

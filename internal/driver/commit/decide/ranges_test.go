@@ -94,7 +94,7 @@ func TestPositionOfOtherArguments(t *testing.T) {
 	}, {
 		name:  "adopt",
 		given: given(queue, at(0, "job", "queue", "5"), readWith("north"), adopt),
-		want:  "compute, from 5, adopts lost rows",
+		want:  "compute, from 5, accepts arguments, adopts lost rows",
 		warns: phrases("runs with other arguments"),
 	}, {
 		name:  "nothing is skipped",

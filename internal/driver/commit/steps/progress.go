@@ -132,7 +132,7 @@ func (l *lister) fillUpdate(u *plan.Update, n *plan.Node, position string) {
 		p.Name = ""
 	}
 	if v.Equivalence != nil {
-		for _, a := range d.Files.Accepted {
+		for _, a := range d.Accepted {
 			v.Equivalence.Accept(a)
 		}
 		p.Seen = v.Number
