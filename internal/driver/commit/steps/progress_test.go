@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"fletch/engine"
+	"fletch/fault"
 	"fletch/format/sink"
 	"fletch/format/source"
 	"fletch/format/textio"
@@ -138,7 +139,7 @@ func (p pipeline) wantRows(l load, want string) {
 // adopt wants a run to stop, and follows its advice.
 func (p pipeline) adopt(name, want string) {
 	p.t.Helper()
-	if err := p.run(load{name: name}); err == nil || !strings.Contains(err.Error(), "--adopt") {
+	if err := p.run(load{name: name}); !fault.IsStop(err) || !strings.Contains(err.Error(), "--adopt") {
 		p.t.Fatalf("run %s does not stop with advice: %v", name, err)
 	}
 	p.wantRows(load{name: name, adopt: true}, want)
@@ -163,7 +164,7 @@ func TestDropInputsOfAFullLoad(t *testing.T) {
 	p.add("a")
 	p.wantRows(load{name: "monday", full: true, dropped: true}, "a")
 	p.wantRows(load{name: "monday", full: true}, "a")
-	p.adopt("tuesday", "a")
+	p.wantRows(load{name: "tuesday"}, "a")
 	p.add("b")
 	p.wantRows(load{name: "wednesday"}, "a b")
 }
@@ -175,7 +176,7 @@ func TestDropInputsOfABackfill(t *testing.T) {
 	p.must(os.Remove(p.dir + "/in/a"))
 	p.add("b")
 	p.wantRows(load{name: "backfill", full: true, dropped: true}, "a b")
-	p.adopt("tuesday", "a b")
+	p.wantRows(load{name: "tuesday"}, "a b")
 	p.add("c")
 	p.wantRows(load{name: "wednesday"}, "a b c")
 }
