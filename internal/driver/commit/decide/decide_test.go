@@ -109,6 +109,17 @@ func committed(w *world) {
 	}
 }
 
+// decide asks twice, as a job does.
+func (w *world) decide() (decide.Decision, error) {
+	facts := w.Facts
+	facts.Listing = nil
+	if d, err := decide.Decide(facts); err != nil {
+		return d, err
+	}
+	facts.Listing = cmp.Or(w.Listing, &decide.Listing{})
+	return decide.Decide(facts)
+}
+
 // summary has the action for each output, the range of each source, and what else the job changes.
 func (w *world) summary(d decide.Decision) string {
 	actions := map[decide.Action]string{decide.Compute: "compute", decide.Complete: "complete", decide.Skip: "skip"}
@@ -148,8 +159,7 @@ func check(t *testing.T, scenarios []scenario, outputs ...string) {
 			for _, apply := range s.given {
 				apply(w)
 			}
-			_, _ = decide.Decide(w.Facts) //nolint:errcheck // a job asks twice, and must get the same answer
-			switch d, err := decide.Decide(w.Facts); {
+			switch d, err := w.decide(); {
 			case err != nil:
 				isStop := fault.IsStop(err) || errors.As(err, new(*plan.UnfinishedError))
 				if s.stops == "" || !strings.Contains(err.Error(), s.stops) || !isStop {

@@ -58,6 +58,10 @@ func TestOutputLags(t *testing.T) {
 		want:  "compute, compute, adopts lost rows",
 		warns: phrases("/b lacks the rows of run sunday"),
 	}, {
+		name:  "one stop names all that --adopt would accept",
+		given: given(queue, ahead, lacks(1, sunday)),
+		stops: "Also, /b lacks the rows of run sunday",
+	}, {
 		name:  "the job replaces it",
 		given: given(named, writes(plan.Replaces), lacks(0, sunday)),
 		want:  "compute, compute",

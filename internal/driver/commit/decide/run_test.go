@@ -116,7 +116,7 @@ func TestWithoutRecord(t *testing.T) {
 		want:  "compute, compute",
 	}, {
 		name:  "half a commit with a position",
-		given: given(named, queue, committed, lacks(1, ledger.Entry{Name: "monday"})),
-		stops: "/b lacks the rows of run monday",
+		given: given(named, queue, committed),
+		stops: "has published /a but not /b",
 	}}, "/a", "/b")
 }
