@@ -38,7 +38,7 @@ func TestFormat(t *testing.T) {
 	if got, want := string(list[:16])+hex.EncodeToString(list[16:]), "fletch-consumed\x01"+"4d67c533e1d87291566cb6fdaf5570f5a21e9638042dd30ded12f16be943d345"; got != want {
 		t.Errorf("the list is %q, want %q", got, want)
 	}
-	if d := m.Consumed; d.Format != 1 || d.Rows != 2 || d.Bytes != 48 || d.Sum() != crc32.Checksum(list, crc32.MakeTable(crc32.Castagnoli)) {
+	if d := m.Consumed; d.Format != 3 || d.Rows != 2 || d.Bytes != 48 || d.Sum() != crc32.Checksum(list, crc32.MakeTable(crc32.Castagnoli)) {
 		t.Errorf("it is described as %+v", d)
 	}
 }
@@ -121,7 +121,7 @@ func TestDescriptions(t *testing.T) {
 		}
 	}
 	_, m := apply(t, nil, manifest.Manifest{})
-	m.Consumed.Format = spacesFormat + 1
+	m.Consumed.Format = format + 1
 	if _, err := (Output{Manifest: m}).List(); err == nil || !strings.Contains(err.Error(), "later release") {
 		t.Errorf("adopting gives up a list in a later format: %v", err)
 	}

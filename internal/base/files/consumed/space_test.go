@@ -28,13 +28,12 @@ func TestSpaces(t *testing.T) {
 		adds    []Entry
 		removes Entry
 		want    map[Space][]Entry
-		format  int
 	}{
-		{"one space", first, []Entry{x}, Entry{}, map[Space][]Entry{first: {x}}, format},
-		{"another", second, []Entry{y}, Entry{}, map[Space][]Entry{first: {x}, second: {y}}, spacesFormat},
-		{"a key in both", first, []Entry{y}, Entry{}, map[Space][]Entry{first: {x, y}, second: {y}}, spacesFormat},
-		{"removed from one", first, nil, second.Translate(y), map[Space][]Entry{first: {x, y}}, spacesFormat},
-		{"removed and added", first, []Entry{x}, x, map[Space][]Entry{first: {x, y}}, spacesFormat},
+		{"one space", first, []Entry{x}, Entry{}, map[Space][]Entry{first: {x}}},
+		{"another", second, []Entry{y}, Entry{}, map[Space][]Entry{first: {x}, second: {y}}},
+		{"a key in both", first, []Entry{y}, Entry{}, map[Space][]Entry{first: {x, y}, second: {y}}},
+		{"removed from one", first, nil, second.Translate(y), map[Space][]Entry{first: {x, y}}},
+		{"removed and added", first, []Entry{x}, x, map[Space][]Entry{first: {x, y}}},
 	} {
 		head := (&Change{Base: BaseOf(m), Extends: m.Consumed != nil, Space: step.space}).Head()
 		c, err := ChangeFor(Rebase((&Change{Space: SpaceOf("elsewhere"), Entries: step.adds}).Encode(), head), m)
@@ -48,12 +47,12 @@ func TestSpaces(t *testing.T) {
 		}
 		list = next.Bytes()
 		l, err := Open(bytes.NewReader(list), m.Consumed)
-		if err != nil || m.Consumed.Format != step.format {
-			t.Fatalf("%s: the format is %d, want %d: %v", step.name, m.Consumed.Format, step.format, err)
+		if err != nil {
+			t.Fatalf("%s: %v", step.name, err)
 		}
 		for _, space := range []Space{first, second} {
 			queries := []Query{{Entry: x}, {Entry: y}}
-			if err := l.In(space).FindAll(queries); err != nil {
+			if err := l.In(space, nil).FindAll(queries); err != nil {
 				t.Fatal(err)
 			}
 			for _, q := range queries {
@@ -65,10 +64,9 @@ func TestSpaces(t *testing.T) {
 	}
 }
 
-func TestCopyKeepsTheFormatOfSpaces(t *testing.T) {
+func TestCopyKeepsTheList(t *testing.T) {
 	list, m := apply(t, nil, manifest.Manifest{}, EntryOf("x", 1, nil))
-	m.Consumed.Format = spacesFormat
-	encoded, err := Output{Manifest: m, File: listInMemory{bytes.NewReader(list)}}.CopyFor(m)
+	encoded, err := Output{Manifest: m, File: InMemory(list)}.CopyFor(m)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,6 +79,18 @@ func TestCopyKeepsTheFormatOfSpaces(t *testing.T) {
 	}
 }
 
-type listInMemory struct{ *bytes.Reader }
-
-func (listInMemory) Close() error { return nil }
+func TestSalts(t *testing.T) {
+	x := EntryOf("x", 1, nil)
+	list, m := apply(t, nil, manifest.Manifest{}, x.Salted(7))
+	l, err := Open(bytes.NewReader(list), m.Consumed)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, salts := range []map[Salt]bool{nil, {0: true, 8: true}, {7: true, 8: true}} {
+		q := []Query{{Entry: x}}
+		err := l.In(Space{}, salts).FindAll(q)
+		if err != nil || !q[0].Found() || q[0].Salt() != 7 || q[0].Same != salts[7] {
+			t.Errorf("with the salts %v: %+v, %v", salts, q[0], err)
+		}
+	}
+}

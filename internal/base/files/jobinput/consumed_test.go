@@ -1,4 +1,4 @@
-package jobinput
+package jobinput_test
 
 import (
 	"errors"
@@ -28,7 +28,7 @@ var histories = map[string]func(t *testing.T) (*ingest, []string){
 	"later job": func(t *testing.T) (*ingest, []string) {
 		j := newIngest(t, "a")
 		j.run("a")
-		j.put("text", "b")
+		j.add("b")
 		return j, []string{"a"}
 	},
 }
@@ -43,26 +43,27 @@ func TestConsumeAfterDeath(t *testing.T) {
 					if j.adopt = then == "adopt"; j.adopt {
 						must(t, os.RemoveAll(filepath.Join(j.out, manifest.ConsumedName)))
 					}
-					loc := j.list().loc
-					must(t, publish.Stage("job-1", loc))
+					l := j.list()
+					job, loc := l.id, l.loc
+					must(t, publish.Stage(job, loc))
 					var parts []plan.Part
 					if !j.adopt {
-						attempt, err := publish.JoinOutput("job-1", appending(j.out))
+						attempt, err := publish.JoinOutput(job, appending(j.out))
 						must(t, err)
 						parts, want = append(parts, writePart(t, attempt, "a", 0, "b")), append(want, "b")
 					}
-					first, err := publish.AdoptOutput("job-1", loc)
+					first, err := publish.AdoptOutput(job, loc)
 					must(t, err)
 					if err := publishAs(m, first, parts); err != nil && !errors.Is(err, hookfs.ErrDied) {
 						t.Fatalf("published with %v", err)
 					}
-					second, err := publish.AdoptOutput("job-1", loc)
+					second, err := publish.AdoptOutput(job, loc)
 					must(t, err)
 					if then != "abort" {
 						must(t, second.Publish(parts))
 					}
 					must(t, second.Abort())
-					published, err := publish.PublishedBy(t.Context(), j.out, "job-1")
+					published, err := publish.PublishedBy(t.Context(), j.out, job)
 					must(t, err)
 					if j.adopt = false; then == "abort" && !published {
 						j.run("b")
@@ -113,7 +114,7 @@ func TestConsumeLosesTheRename(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		j := newIngest(t, "a")
 		winner := j.begin(j.list())
-		j.put("text", "b")
+		j.add("b")
 		losing := hookfs.Before(hookfs.OpRenameNoReplace, func(c hookfs.Call) {
 			if c.Path == j.out {
 				must(t, winner())
@@ -154,9 +155,9 @@ func TestConsumeNeedsTheLock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		j, _ := histories["later job"](t)
 		l := j.list()
-		others := []func() error{j.begin(l)}
+		others := []func() error{j.begin(j.list())}
 		for _, loc := range []plan.Location{appending(j.out), replacing(j.out)} {
-			others = append(others, j.begin(listed{loc: loc, names: []string{"plain"}}))
+			others = append(others, j.begin(listed{id: j.nextID(), loc: loc, names: []string{"plain"}}))
 		}
 		hookfs.Use(t, hookfs.BeforeSwap(j.out, func() {
 			for _, commit := range others {
@@ -192,7 +193,7 @@ func TestConsumeWithoutLocks(t *testing.T) {
 
 		must(t, os.RemoveAll(j.out))
 		for i := range 2 { // an output without a list needs none
-			must(t, j.begin(listed{loc: appending(j.out), names: []string{fmt.Sprint(i)}})())
+			must(t, j.begin(listed{id: j.nextID(), loc: appending(j.out), names: []string{fmt.Sprint(i)}})())
 		}
 		if text, err := os.ReadFile(filepath.Join(j.out, manifest.Name)); err != nil || strings.Contains(string(text), "consumed") {
 			t.Errorf("its manifest is %s, %v", text, err)

@@ -1,4 +1,4 @@
-package jobinput
+package jobinput_test
 
 import (
 	"context"
@@ -16,13 +16,15 @@ import (
 	"fletch/fault"
 	"fletch/internal/base/diag/faulttest"
 	"fletch/internal/base/files/consumed"
+	"fletch/internal/base/files/jobinput"
 	"fletch/internal/base/files/ledger"
 	"fletch/internal/base/files/listing"
 	"fletch/internal/base/files/manifest"
+	"fletch/internal/base/files/newfiles"
 	"fletch/internal/base/files/provider"
 	"fletch/internal/base/files/publish"
+	"fletch/internal/base/files/storagetest"
 	"fletch/internal/base/plan"
-	"fletch/internal/base/sys/vfs"
 	"fletch/internal/base/sys/vfs/hookfs"
 )
 
@@ -39,19 +41,30 @@ func newIngest(t *testing.T, names ...string) *ingest {
 	dir := t.TempDir()
 	j := &ingest{t: t, in: filepath.Join(dir, "in"), out: filepath.Join(dir, "above", "out")}
 	must(t, os.Mkdir(j.in, 0o777))
-	j.put("text", names...)
+	j.add(names...)
 	return j
 }
 
-func (j *ingest) put(text string, names ...string) {
+// add writes files with different contents.
+func (j *ingest) add(names ...string) {
 	for _, name := range names {
-		must(j.t, os.MkdirAll(filepath.Dir(filepath.Join(j.in, name)), 0o777))
-		must(j.t, os.WriteFile(filepath.Join(j.in, name), []byte(text), 0o666))
+		j.put(name+" is here", name)
 	}
+}
+
+func (j *ingest) put(text, name string) {
+	must(j.t, os.MkdirAll(filepath.Dir(filepath.Join(j.in, name)), 0o777))
+	must(j.t, os.WriteFile(filepath.Join(j.in, name), []byte(text), 0o666))
+}
+
+func (j *ingest) nextID() string {
+	j.jobs++
+	return fmt.Sprint("ingest-", j.jobs)
 }
 
 // listed is the result of a job's list step.
 type listed struct {
+	id     string        // of the job
 	loc    plan.Location // for the commit
 	names  []string      // by source: the last elements of its files' names, with spaces between them
 	found  []plan.Found
@@ -63,7 +76,7 @@ func (j *ingest) tryList(patterns ...string) (l listed, err error) {
 	if len(patterns) == 0 {
 		patterns = []string{j.in}
 	}
-	l.loc = appending(j.out)
+	l.id, l.loc = j.nextID(), appending(j.out)
 	g := &plan.Graph{Job: j.job, Adopt: j.adopt}
 	var stages []plan.Stage
 	for i, pattern := range patterns {
@@ -71,7 +84,7 @@ func (j *ingest) tryList(patterns ...string) (l listed, err error) {
 		stages = append(stages, plan.Stage{Root: i}, plan.Stage{Root: i}) // as for a sort
 	}
 	g.Nodes = append(g.Nodes, plan.Node{ID: len(patterns), Kind: plan.Sink, Sink: &l.loc})
-	if l.splits, err = Splits(j.t.Context(), g, stages); err != nil {
+	if l.splits, err = storagetest.ListNew(j.t.Context(), l.id, g, stages); err != nil {
 		return l, err
 	}
 	for i := range patterns {
@@ -83,7 +96,6 @@ func (j *ingest) tryList(patterns ...string) (l listed, err error) {
 		}
 		l.names, l.found = append(l.names, strings.Join(names, " ")), append(l.found, *g.Nodes[i].Source.Found)
 	}
-	l.loc.Consumes = g.Consumes()
 	return l, nil
 }
 
@@ -97,8 +109,7 @@ func (j *ingest) list(patterns ...string) listed {
 // begin returns a function that publishes one part with the names of the new files, or none if there are none.
 func (j *ingest) begin(l listed) (commit func() error) {
 	j.t.Helper()
-	j.jobs++
-	o, err := publish.NewOutput(fmt.Sprint("ingest-", j.jobs), l.loc)
+	o, err := publish.NewOutput(l.id, l.loc)
 	must(j.t, err)
 	var parts []plan.Part
 	if l.names[0] != "" {
@@ -144,7 +155,7 @@ func TestOnlyNew(t *testing.T) {
 				t.Errorf("without files, the job has found %+v, or written something", found)
 			}
 		}
-		j.put("text", "m", "sub/n", ".partial")
+		j.add("m", "sub/n", ".partial")
 		j.run("m n")
 		if found := j.run(""); found.Consumed != 2 || found.Consumes != "" || found.LeftOut != 1 {
 			t.Errorf("found %+v", found)
@@ -159,7 +170,8 @@ func TestOnlyNew(t *testing.T) {
 			t.Errorf("a glob has found %+v", found)
 		}
 		j.wantParts("m n", "a")
-		wantAlone(t, filepath.Join(j.out, manifest.Name), manifest.ConsumedName, manifest.Name, "part-00000-ingest-1.txt", "part-00001-ingest-2.txt")
+		wantAlone(t, filepath.Join(j.out, manifest.Name), manifest.ConsumedName, manifest.Name,
+			"part-00000-ingest-3.txt", "part-00001-ingest-5.txt")
 		_, err := j.tryList(j.in + "-misspelt")
 		faulttest.Want(t, err, fault.Permanent, "does not exist")
 	})
@@ -192,14 +204,14 @@ func TestConsumedFileChanges(t *testing.T) {
 			set("text", then)
 			j.run("a")
 			set(now.text, now.time)
-			j.put("text", "b")
+			j.add("b")
 			_, err := j.tryList()
 			faulttest.Want(t, err, fault.Permanent, j.in+"/a has changed", "restore it", "--reread", "--adopt")
 			set("text", then)
 			j.run("b")
 
 			set(now.text, now.time)
-			j.put("text", "c")
+			j.add("c")
 			j.adopt = true
 			if found := j.run("c"); found.Adopted != 1 || found.Consumed != 1 || found.Files != 1 {
 				t.Errorf("found %+v", found)
@@ -207,7 +219,7 @@ func TestConsumedFileChanges(t *testing.T) {
 			j.adopt = false
 			j.run("")
 			must(t, os.Rename(filepath.Join(j.in, "a"), filepath.Join(j.in, "d")))
-			j.run("d")
+			j.run("")
 		})
 	}
 }
@@ -220,13 +232,10 @@ func TestAdopt(t *testing.T) {
 		says  string
 	}{
 		"never had one": {func(j *ingest) { publishText(t, "plain", at(j.out), "a") }, "no list"},
-		"of another program": {func(j *ingest) {
-			must(t, errors.Join(os.MkdirAll(j.out, 0o777), os.WriteFile(j.out+"/0.txt", []byte("a"), 0o666)))
-		}, "no list"},
-		"replaced":    {func(j *ingest) { list(j); publishText(t, "plain", replacing(j.out), "a") }, "no list"},
-		"no manifest": {func(j *ingest) { list(j); must(t, os.Remove(filepath.Join(j.out, manifest.Name))) }, "no list"},
-		"missing":     {func(j *ingest) { must(t, os.Remove(list(j))) }, "does not exist"},
-		"damaged":     {func(j *ingest) { must(t, os.Truncate(list(j), 16)) }, "damaged"},
+		"replaced":      {func(j *ingest) { list(j); publishText(t, "plain", replacing(j.out), "a") }, "no list"},
+		"no manifest":   {func(j *ingest) { list(j); must(t, os.Remove(filepath.Join(j.out, manifest.Name))) }, "no list"},
+		"missing":       {func(j *ingest) { must(t, os.Remove(list(j))) }, "does not exist"},
+		"damaged":       {func(j *ingest) { must(t, os.Truncate(list(j), 16)) }, "damaged"},
 	} {
 		hookfs.RunOnFakeClock(t, name, func(t *testing.T) {
 			j := newIngest(t, "a", ".hidden")
@@ -238,11 +247,20 @@ func TestAdopt(t *testing.T) {
 				t.Errorf("found %+v", found)
 			}
 			j.adopt = false
-			j.put("text", "b")
+			j.add("b")
 			j.run("b")
 			j.wantParts("a", "b")
 		})
 	}
+}
+
+func TestOutputOfAnotherProgram(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j := newIngest(t, "a")
+		must(t, errors.Join(os.MkdirAll(j.out, 0o777), os.WriteFile(j.out+"/0.txt", []byte("theirs"), 0o666)))
+		j.run("a")
+		j.wantParts("theirs", "a")
+	})
 }
 
 // Adopting needs neither input files nor an output.
@@ -253,7 +271,7 @@ func TestAdoptNothing(t *testing.T) {
 		j.adopt = true
 		j.run("")
 		j.adopt = false
-		j.put("text", "a")
+		j.add("a")
 		j.run("a")
 
 		must(t, os.RemoveAll(j.out))
@@ -326,7 +344,7 @@ func TestOnlyNewRefusesTables(t *testing.T) {
 
 // watchedList calls a function before each read.
 type watchedList struct {
-	*os.File
+	consumed.File
 	before func() error
 }
 
@@ -338,32 +356,42 @@ func (w *watchedList) ReadAt(p []byte, offset int64) (int, error) {
 }
 
 // watch lists the input with such a function.
-func (j *ingest) watch(before func() error) (listing.Selection, error) {
-	o, err := publish.OpenConsumed(j.t.Context(), appending(j.out))
+func (j *ingest) watch(before func() error) (plan.Found, error) {
+	ctx := j.t.Context()
+	l, err := publish.OpenLedger(ctx, appending(j.out))
 	must(j.t, err)
-	defer o.File.Close()
-	w := &watchedList{o.File.(vfs.OSFile).File, func() error { return nil }}
-	list, err := consumed.Open(w, o.Manifest.Consumed)
+	defer l.Close()
+	w := &watchedList{l.File, func() error { return nil }}
+	l.File = w
+	scope := jobinput.Scope{Run: ledger.Run{Flags: plan.Flags{}}}
+	view, err := l.View(ctx, scope.Run, ledger.Scope{Tracked: true})
+	must(j.t, err)
+	_, err = l.Position(scope.Run, view.Equivalence) // verifies the list
 	must(j.t, err)
 	w.before = before
-	n := newFiles{positions: []*ledger.Position{{Index: list}}, byKey: map[consumed.Key]int{}}
-	s := &listedSource{node: &plan.Node{Source: &plan.Input{Patterns: []string{j.in}}}}
-	err = n.listSource(j.t.Context(), s, false)
-	return s.Selection, err
+	scope.Add(l, newfiles.Output{View: view})
+	g := &plan.Graph{Nodes: []plan.Node{{Kind: plan.Source, Source: &plan.Input{Patterns: []string{j.in}, OnlyNew: true}}}}
+	files, err := jobinput.List(ctx, g, []plan.Stage{{}}, scope)
+	if err != nil {
+		return plan.Found{}, err
+	}
+	if unconsumed := files.Tracked().Files; len(unconsumed) > 0 {
+		j.t.Errorf("%d files may be new", len(unconsumed))
+	}
+	_, err = files.Split(ctx, newfiles.Result{}, nil)
+	return *g.Nodes[0].Source.Found, err
 }
 
 func TestConsumedFilesVanishDuringListing(t *testing.T) {
 	j := newIngest(t, "a", "b", "c", "d/e", "f/g")
 	j.run("a b c e g")
-	s, err := j.watch(func() error {
+	_, err := j.watch(func() error {
 		for _, name := range []string{"a", "b", "c", "d", "f"} {
 			must(t, os.RemoveAll(filepath.Join(j.in, name)))
 		}
 		return nil
 	})
-	if err != nil || len(s.Files) > 0 {
-		t.Errorf("found %v, %v", s.Files, err)
-	}
+	must(t, err)
 }
 
 func TestUnreadableListMakesNothingNew(t *testing.T) {
@@ -391,14 +419,14 @@ func TestConsumedFilesTakeNoMemory(t *testing.T) {
 		return int64(m.HeapAlloc)
 	}
 	before, grown, reads := heap(), int64(0), 0
-	s, err := j.watch(func() error {
+	found, err := j.watch(func() error {
 		if reads++; reads%20 == 1 {
 			grown = max(grown, heap()-before)
 		}
 		return nil
 	})
-	if err != nil || s.Found.Consumed != files || grown > 20*files {
-		t.Errorf("%d files are consumed, in %d bytes: %v", s.Found.Consumed, grown, err)
+	if err != nil || found.Consumed != files || grown > 20*files {
+		t.Errorf("%d files are consumed, in %d bytes: %v", found.Consumed, grown, err)
 	}
 }
 
@@ -407,6 +435,11 @@ func TestJobsWithoutRootsShareTheirPosition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		j := newIngest(t, "a")
 		first := j.list()
+		change := consumed.Change{Base: consumed.BaseOf(manifest.Manifest{})}
+		inputs, err := ledger.DecodeInputs([]byte(first.loc.Inputs))
+		must(t, err)
+		change.Entries = []consumed.Entry{inputs[0].Entry()}
+		first.loc.Consumes = change.Encode()
 		first.loc.Update = &plan.Update{Roots: []plan.Root{{Job: "other", Path: "/elsewhere/"}}}
 		must(t, j.begin(first)())
 		j.job = "second"
@@ -419,7 +452,7 @@ func TestGlobOfFilesBesideItsDirectories(t *testing.T) {
 	j := newIngest(t, "day/a")
 	both := j.in + "/*|" + j.in + "/*/"
 	j.run("a", j.in+"/*")
-	j.put("text", "day/b", "stray")
+	j.add("day/b", "stray")
 	_, err := j.tryList(j.in + "/*")
 	faulttest.Want(t, err, fault.Permanent, "would skip them", j.in+"/stray")
 	j.run("b stray", both)

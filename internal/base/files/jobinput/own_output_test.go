@@ -1,10 +1,11 @@
-package jobinput
+package jobinput_test
 
 import (
 	"os"
 	"testing"
 
 	"fletch/fault"
+	"fletch/internal/base/files/jobinput"
 	"fletch/internal/base/plan"
 )
 
@@ -75,7 +76,7 @@ func TestOutputInTheInput(t *testing.T) {
 		if c.listed != "" {
 			splits[0][0].Files = []plan.FileRange{{Path: c.listed}}
 		}
-		if err := checkReplaced(g, splits); fault.IsStop(err) != c.stops || err != nil && !c.stops {
+		if err := jobinput.CheckReplaced(g, splits); fault.IsStop(err) != c.stops || err != nil && !c.stops {
 			t.Errorf("%s and %s: got %v", c.pattern, c.output.Path, err)
 		}
 	}

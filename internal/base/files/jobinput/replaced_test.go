@@ -1,4 +1,4 @@
-package jobinput
+package jobinput_test
 
 import (
 	"os"
@@ -7,6 +7,7 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/files/jobinput"
 	"fletch/internal/base/plan"
 )
 
@@ -17,7 +18,7 @@ func TestReplacedObjects(t *testing.T) {
 		"s3://bucket/a/out": true, "s3://bucket/a/out/?region=eu-west-1": true, "s3://bucket/a": true, "s3://bucket/a/ou": false, "s3://other/a/out": false,
 	} {
 		graph := &plan.Graph{Nodes: []plan.Node{{}, {Sink: &plan.Location{Path: path, Mode: plan.Replace}}}}
-		err := checkReplaced(graph, splits)
+		err := jobinput.CheckReplaced(graph, splits)
 		if inside {
 			faulttest.Want(t, err, fault.Permanent, "may not replace "+path, "it reads s3://bucket/a/out/part-0.csv there")
 		} else if err != nil {
@@ -30,5 +31,5 @@ func TestFailedLookUpAllowsNoReplacement(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "out")
 	must(t, os.Mkdir(path, 0o777))
 	g := &plan.Graph{Nodes: []plan.Node{{Sink: new(replacing(path))}}}
-	wantIOError(t, unreadable("out"), func() error { return checkReplaced(g, nil) })
+	wantIOError(t, unreadable("out"), func() error { return jobinput.CheckReplaced(g, nil) })
 }

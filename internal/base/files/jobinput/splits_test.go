@@ -1,4 +1,4 @@
-package jobinput
+package jobinput_test
 
 import (
 	"os"
@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"fletch/internal/base/files/content"
+	"fletch/internal/base/files/jobinput"
 	"fletch/internal/base/files/listing"
 	"fletch/internal/base/plan"
 )
@@ -22,7 +23,7 @@ func TestCutAsTheSourceSays(t *testing.T) {
 		plan.CutNever:  {Whole: true},
 	} {
 		g := &plan.Graph{Nodes: []plan.Node{{Kind: plan.Source, Source: &plan.Input{Patterns: []string{path}, Cut: cut}}}}
-		all, err := Splits(t.Context(), g, []plan.Stage{{}})
+		all, err := jobinput.Splits(t.Context(), g, []plan.Stage{{}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -47,7 +48,7 @@ func TestCutMultiline(t *testing.T) {
 		must(t, os.Truncate(path, 100<<20))
 		for _, multiline := range []bool{false, true} {
 			g := &plan.Graph{Nodes: []plan.Node{{Kind: plan.Source, Source: &plan.Input{Patterns: []string{path}, Multiline: multiline}}}}
-			all, err := Splits(t.Context(), g, []plan.Stage{{}})
+			all, err := jobinput.Splits(t.Context(), g, []plan.Stage{{}})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -1,4 +1,4 @@
-package jobinput
+package jobinput_test
 
 import (
 	"io/fs"

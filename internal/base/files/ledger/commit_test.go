@@ -58,7 +58,7 @@ func TestOvertakenPartitions(t *testing.T) {
 
 func TestUnusableHead(t *testing.T) {
 	for _, test := range []struct{ key, value, want string }{
-		{manifest.LedgerKey, `{"format":2}`, "later release"},
+		{manifest.LedgerKey, `{"format":3}`, "later release"},
 		{manifest.LedgerKey, `{"format":`, "is damaged"},
 		{manifest.PagesKey, "../page", "is damaged"},
 	} {

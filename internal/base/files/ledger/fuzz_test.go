@@ -2,6 +2,7 @@ package ledger_test
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -29,13 +30,40 @@ func (o *output) exercise() {
 		if err != nil {
 			continue
 		}
-		v, viewErr := l.View(ctx, ledger.Run{Job: o.job, Name: "load1", Args: "other"}, o.roots())
-		if p, err := l.Position(o.job); err == nil && viewErr == nil {
-			_, _ = p.Examine(ctx, inputs{file("/in/done/a", "apple", 1), b}, v, nil)
-			_ = p.Trace(ctx, l, map[string]*ledger.Evidence{"part-all": {}})
+		r := ledger.Run{Job: o.job, Name: "load1", Args: "other"}
+		v, err := l.View(ctx, r, o.scope())
+		if err != nil {
+			continue
+		}
+		_, _ = l.Lacks(ctx, r, "out", l)
+		p, err := l.Position(r, v.Equivalence)
+		if err != nil {
+			continue
+		}
+		files := []ledger.Input{file("/in/done/a", "apple", 1).Input, a.Input, b.Input, {Name: "outpart-all"}}
+		files[0].Fingerprint = ledger.FingerprintOf(ledger.Ends{Start: []byte("apple"), Text: []byte("apple")})
+		_, _ = p.Unsampled(ctx)
+		_, _ = p.FindStale(ctx, l, files)
+		if evidence, err := p.Examine(ctx, files, v); err == nil {
+			_ = p.Trace(ctx, l, []*ledger.Input{&files[3]}, []*ledger.Evidence{&evidence[3]})
+			_ = p.Compare(ctx, files, evidence, movedApple{})
 		}
 	}
 }
+
+// movedApple implements ledger.Files for one file.
+type movedApple struct{}
+
+func (movedApple) EachText(_ context.Context, files []int, use func(int, []byte)) error {
+	for _, i := range files {
+		use(i, []byte("apple"))
+	}
+	return nil
+}
+
+func (movedApple) HasRecords(context.Context, int, int, string) (bool, error) { return true, nil }
+
+func (movedApple) IsGone(ledger.Input) (bool, error) { return true, nil }
 
 // FuzzValue checks that a connector's value keeps its index through a commit that consumes nothing.
 func FuzzValue(f *testing.F) {
@@ -77,6 +105,7 @@ func withPosition(t *testing.T, value []byte, key, text string) []byte {
 func FuzzHead(f *testing.F) {
 	used := usedOutput(f)
 	f.Add(used.view().Positions[manifest.LedgerKey])
+	f.Add(`{"format":2,"jobs":{"job":{"args":"x","equivalent":[[1,2],[]]}}}`)
 	f.Add(`{"jobs":null,"undone":null,"open_page":true,"entries":[null]}`)
 	next := used.propose(ledger.Entry{Kind: ledger.Full, Replaces: true})
 	pageEachEntry(f)
@@ -112,9 +141,9 @@ func FuzzPage(f *testing.F) {
 func FuzzProposal(f *testing.F) {
 	used := usedOutput(f)
 	number := used.view().Number
-	loc := used.propose(ledger.Entry{Kind: ledger.Incremental, Inputs: inputs{b}})
+	loc := used.propose(ledger.Entry{Kind: ledger.Incremental, Inputs: []ledger.Input{b.Input}})
 	f.Add(loc.Update.Entry, loc.Inputs)
-	f.Add(`{"number":-1,"seen":-1,"position":"p","apart":["job"]}`, "")
+	f.Add(`{"number":-1,"seen":-1,"position":"p","apart":["job"],"accepts":[1,1]}`, "")
 	f.Fuzz(func(t *testing.T, proposal, encoded string) {
 		o := newOutput(t)
 		o.value = used.value

@@ -10,7 +10,7 @@ import (
 )
 
 // expectUnread checks that a run stops, or skips files whose rows the output has.
-func (o *output) expectUnread(request newfiles.Request, files ...ledger.Input) {
+func (o *output) expectUnread(request newfiles.Request, files ...storedFile) {
 	o.t.Helper()
 	if got := o.run(request, files...); got != stops && got != nothing {
 		o.t.Errorf("the run doubles the rows of %s", got)
@@ -28,7 +28,7 @@ func TestRowsAreNotDoubled(t *testing.T) {
 		},
 		"loaded file is listed later": func(o *output) {
 			o.load(a)
-			o.consume(b)
+			o.expect("/in/b", reread, b)
 			o.expectUnread(plain, a, b)
 		},
 		"loaded files of one name are copied": func(o *output) {
@@ -55,7 +55,7 @@ func TestRowsAreNotDoubled(t *testing.T) {
 			o.expectUnread(plain, a, file("/in/a.gz", gzipped("apple"), 1))
 		},
 		"file is decompressed": func(o *output) {
-			o.consume(file("/in/a.zst", "opaque", 1))
+			o.consume(file("/in/a.gz", gzipped("apple"), 1))
 			o.expectUnread(plain, a)
 		},
 	} {
@@ -65,28 +65,28 @@ func TestRowsAreNotDoubled(t *testing.T) {
 
 func TestCompactionHazards(t *testing.T) {
 	pageEachEntry(t)
-	for name, history := range map[string]func(w, r *output, part ledger.Input){
-		"the compaction uses another mount": func(w, r *output, part ledger.Input) {
+	for name, history := range map[string]func(w, r *output, part storedFile){
+		"the compaction uses another mount": func(w, r *output, part storedFile) {
 			r.consume(part)
 			part.Name = "/mnt" + part.Name
 			r.expectUnread(plain, w.write(ledger.Copy, "part-all", part))
 		},
-		"a full load has read the original": func(w, r *output, part ledger.Input) {
+		"a full load has read the original": func(w, r *output, part storedFile) {
 			r.load(part)
 			r.expectUnread(plain, w.write(ledger.Copy, "part-all", part))
 		},
-		"the reader is renamed": func(w, r *output, part ledger.Input) {
+		"the reader is renamed": func(w, r *output, part storedFile) {
 			r.consume(part)
 			r.job = "renamed"
 			r.expectUnread(plain, w.write(ledger.Copy, "part-all", part))
 		},
-		"the page is lost": func(w, r *output, part ledger.Input) {
+		"the page is lost": func(w, r *output, part storedFile) {
 			r.consume(part)
 			all := w.write(ledger.Copy, "part-all", part)
 			clear(w.pages)
 			r.expectUnread(plain, all)
 		},
-		"the original has changed": func(w, r *output, part ledger.Input) {
+		"the original has changed": func(w, r *output, part storedFile) {
 			r.consume(part)
 			r.expect(stops, plain, w.write(ledger.Copy, "part-all", file(part.Name, "other rows", 9)))
 		},
@@ -101,7 +101,7 @@ func TestCompactionHazards(t *testing.T) {
 func TestRestoreMissesAFileWithACommonHead(t *testing.T) {
 	o, head := newOutput(t), noise(ledger.StartBytes)
 	kept, gone := file("/in/a", head+"a", 1), file("/in/b", head+"b", 2)
-	o.consume(kept, gone)
+	o.expect("/in/a /in/b", reread, kept, gone)
 	o.audit.Undone = []string{"c1"}
 	o.expect(stops, plain, kept)
 }
@@ -116,27 +116,18 @@ func TestRestoreWithADamagedIndex(t *testing.T) {
 
 func TestDailyRunsNeedNoOldPages(t *testing.T) {
 	pageEachEntry(t)
-	for name, first := range map[string]ledger.Kind{
-		"after a full load": ledger.Full,
-		"same content":      ledger.Incremental,
-	} {
-		t.Run(name, func(t *testing.T) {
-			o := newOutput(t)
-			o.write(first, "part-a", ledger.Input{Name: fmt.Sprintf("/%x", noise(300<<10))}) // fills a page
-			var files inputs
-			for day := range 5 {
-				o.root = fmt.Sprintf("/in/%d/", day)
-				content := "header"
-				if first == ledger.Full {
-					content += o.root
-				}
-				files, o.reads = append(files, file(o.root+"a", content, day)), 0
-				if o.list(files); day == 4 && o.reads > 1 {
-					t.Errorf("the listing reads %d of %d pages", o.reads, len(o.pages))
-				}
-				o.expect(o.root+"a", plain, files...)
-			}
-		})
+	o := newOutput(t)
+	o.write(ledger.Full, "part-a", fillsAPage())
+	var files inputs
+	for day := range 5 {
+		o.root = fmt.Sprintf("/in/%d/", day)
+		files = append(files, file(o.root+"a", header+o.root, day), file(o.root+"b", header, day))
+		o.reads = 0
+		_, _, err := o.list(plain, files)
+		if o.check(err); day > 0 && o.reads > 0 {
+			t.Errorf("the listing reads %d of %d pages", o.reads, len(o.pages))
+		}
+		o.expect(o.root+"a "+o.root+"b", plain, files...)
 	}
 }
 
@@ -154,20 +145,6 @@ func TestRotatedFile(t *testing.T) {
 	o.consume(a)
 	o.expect(stops, plain, next, rotated)
 	o.expect("/in/a", reread, next, rotated)
-}
-
-func TestUnchangedFilesInAnotherDirectory(t *testing.T) {
-	for dirs, want := range map[[2]string]string{
-		{"/2026-05-01/", "/2026-05-02/"}: "/2026-05-02/a /2026-05-02/b",
-		{"/05/31/", "/06/01/"}:           "/06/01/a /06/01/b",
-		{"/disk1/", "/disk2/"}:           stops,
-	} {
-		o, first := newOutput(t), inputs{file(dirs[0]+"a", "apple", 1), file(dirs[0]+"b", "banana", 1)}
-		o.root = dirs[0]
-		o.consume(first...)
-		o.root = dirs[1]
-		o.expect(want, plain, append(first, file(dirs[1]+"a", "apple", 2), file(dirs[1]+"b", "banana", 2))...)
-	}
 }
 
 func TestRestoreUndoesARename(t *testing.T) {
@@ -188,18 +165,4 @@ func TestLoadWithoutItsInputs(t *testing.T) {
 	load.Inputs = ""
 	o.check(o.commit(load))
 	o.expect(stops, plain, a)
-}
-
-func TestNamesakeOfAHash(t *testing.T) {
-	for _, c := range []struct{ was, root, name, want string }{
-		{"/mnt1/", "/mnt2/", "/mnt2/a", stops},
-		{"/in/2026-05-01/", "/in/2026-05-02/", "/in/2026-05-02/a", "/in/2026-05-02/a"},
-		{"/in/", "/in/", "/in/eu/a", "/in/eu/a"},
-	} {
-		o := newOutput(t)
-		o.root = c.was
-		o.consumeHashes(file(c.was+"a", "apple", 1))
-		o.root = c.root
-		o.expect(c.want, plain, file(c.name, "apple", 2))
-	}
 }

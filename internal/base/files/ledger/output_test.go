@@ -5,20 +5,24 @@ import (
 	"cmp"
 	"compress/gzip"
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"path"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"fletch/fault"
 	"fletch/internal/base/files/consumed"
+	"fletch/internal/base/files/jobinput"
 	"fletch/internal/base/files/ledger"
 	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/files/newfiles"
 	"fletch/internal/base/plan"
+	"fletch/internal/base/sys/vfs"
+	"fletch/internal/base/sys/vfs/memfs"
 )
 
 // output is the destination of a connector in memory, with the command that writes to it next.
@@ -31,7 +35,9 @@ type output struct {
 	reads   int        // of pages
 
 	job, root string
-	upstream  *output // is in the root, or nil
+	command   ledger.Run // without the job; by default, its time is the number of the commit
+	upstream  *output    // is in the root, or nil
+	stop      error      // of the latest run
 }
 
 func newOutput(t testing.TB) *output {
@@ -64,28 +70,44 @@ func (o *output) open() *ledger.Ledger {
 
 func (o *output) roots() []plan.Root { return []plan.Root{{Job: o.job, Path: o.root}} }
 
+func (o *output) scope() ledger.Scope { return ledger.Scope{Tracked: true, Roots: o.roots()} }
+
+func (o *output) nextRun() ledger.Run {
+	r := o.command
+	r.Job, r.Args = o.job, fmt.Sprint(r.Flags)
+	r.Flags = plan.Flags{}
+	maps.Copy(r.Flags, o.command.Flags)
+	r.Submitted = cmp.Or(r.Submitted, int64(o.commits+1))
+	return r
+}
+
 func (o *output) view() *ledger.View {
 	o.t.Helper()
-	v, err := o.open().View(o.t.Context(), ledger.Run{Job: o.job}, o.roots())
+	v, err := o.open().View(o.t.Context(), o.nextRun(), o.scope())
 	o.check(err)
 	return v
 }
 
 // propose returns the commit of an entry by a try that begins now.
-func (o *output) propose(e ledger.Entry) plan.Location {
+func (o *output) propose(e ledger.Entry) plan.Location { return o.proposeAs(ledger.Proposal{Entry: e}) }
+
+func (o *output) proposeAs(p ledger.Proposal) plan.Location {
+	e := &p.Entry
 	o.commits++
 	e.Commit, e.Job = fmt.Sprint("c", o.commits), o.job
 	inputs, err := ledger.EncodeInputs(e.Inputs)
 	o.check(err)
-	seen, err := o.open().View(o.t.Context(), e.Run, nil)
+	seen, err := o.open().View(o.t.Context(), e.Run, ledger.Scope{})
 	o.check(err)
 	e.Inputs, e.Files = nil, nil
+	p.Seen = seen.Number
 	return plan.Location{Mode: plan.Append, Inputs: string(inputs), Update: &plan.Update{
 		Commit:    e.Commit,
 		Run:       e.Label(),
 		Replaces:  e.Replaces,
 		Positions: e.Advances,
-		Entry:     ledger.Proposal{Entry: e, Seen: seen.Number}.Encode(),
+		Entry:     p.Encode(),
+		Repeats:   e.Repair != "",
 	}}
 }
 
@@ -115,21 +137,21 @@ func (o *output) add(e ledger.Entry) {
 	o.check(o.commit(o.propose(e), e.Files...))
 }
 
-// load commits a named full load.
-func (o *output) load(files ...ledger.Input) {
+// load commits an untracked load.
+func (o *output) load(files ...storedFile) {
 	o.add(ledger.Entry{Name: fmt.Sprint("load", o.commits), Kind: ledger.Full, Inputs: loaded(files)})
 }
 
-func loaded(files []ledger.Input) (inputs []ledger.Input) {
+func loaded(files inputs) (inputs []ledger.Input) {
 	for _, f := range files {
-		f.Fingerprint, f.Use = ledger.Fingerprint{}, ledger.Loaded
-		inputs = append(inputs, f)
+		f.Use = ledger.Loaded
+		inputs = append(inputs, f.Input)
 	}
 	return inputs
 }
 
 // consumeHashes commits without an entry.
-func (o *output) consumeHashes(files ...ledger.Input) {
+func (o *output) consumeHashes(files ...storedFile) {
 	m := o.open().Manifest
 	change := consumed.Change{Base: consumed.BaseOf(m), Extends: m.Consumed != nil}
 	for _, f := range files {
@@ -139,34 +161,60 @@ func (o *output) consumeHashes(files ...ledger.Input) {
 	o.check(o.commit(plan.Location{Mode: plan.Append, Consumes: change.Encode(), Update: update}))
 }
 
-// list gathers the facts as package jobinput does. No other files exist.
-func (o *output) list(files []ledger.Input) (*ledger.Position, newfiles.Facts) {
-	p, err := o.open().Position(o.job)
-	o.check(err)
-	unknown := slices.DeleteFunc(slices.Clone(files), func(f ledger.Input) bool {
-		_, same, err := p.Index.Find(f.Entry())
-		o.check(err)
-		return same || !strings.HasPrefix(f.Name, o.root)
-	})
-	out := newfiles.Output{View: o.view(), Extends: p.Extends, Damage: p.Damage}
-	facts := newfiles.Facts{Outputs: []newfiles.Output{out}, Roots: []string{o.root}}
-	evidence, err := p.Examine(o.t.Context(), unknown, out.View, facts.Roots)
-	o.check(err)
-	parts := map[string]*ledger.Evidence{}
-	for i, f := range unknown {
-		for k, twin := range evidence[i].Twins {
-			exists := slices.ContainsFunc(files, func(f ledger.Input) bool { return f.Name == twin.Name })
-			evidence[i].Twins[k].Gone = !exists
-		}
-		parts[strings.TrimPrefix(f.Name, o.root)] = &evidence[i]
-		facts.Files = append(facts.Files, newfiles.File{Input: f, Evidence: evidence[i : i+1]})
+// newDisk returns a file system with some files, and the manifest of the output upstream.
+func (o *output) newDisk(files inputs) vfs.FS {
+	disk := memfs.New(time.Now).Process(nil)
+	defer vfs.Use(disk)()
+	o.check(vfs.MkdirAll(o.root, 0o777))
+	for _, f := range files {
+		o.check(vfs.MkdirAll(path.Dir(f.Name), 0o777))
+		o.check(vfs.WriteFile(f.Name, []byte(f.content), 0o666))
+		o.check(disk.SetModTime(f.Name, f.modified))
 	}
 	if o.upstream != nil {
-		upstream := o.upstream.open()
-		upstream.Name = o.root
-		o.check(p.Trace(o.t.Context(), upstream, parts))
+		m := manifest.Manifest{Job: "upstream", State: o.upstream.open().Manifest.State}
+		for _, f := range files {
+			m.Parts = append(m.Parts, manifest.Part{Name: strings.TrimPrefix(f.Name, o.root), Rows: 1, Bytes: f.Size})
+		}
+		o.check(vfs.WriteFile(o.root+manifest.Name, m.Encode(), 0o666))
+		for id, page := range o.upstream.pages {
+			o.check(vfs.WriteFile(o.root+manifest.PageName(id), page, 0o666))
+		}
 	}
-	return p, facts
+	return disk
+}
+
+// list lists the root while only these files exist, and returns what the job commits.
+func (o *output) list(request newfiles.Request, files inputs) (_ ledger.Proposal, consumes string, _ error) {
+	defer vfs.Use(o.newDisk(files))()
+	ctx, view := o.t.Context(), o.view()
+	source := &plan.Input{Patterns: []string{o.root}, OnlyNew: true, Cut: plan.CutNever}
+	g := &plan.Graph{Nodes: []plan.Node{{Kind: plan.Source, Source: source}}}
+	scope := jobinput.Scope{Request: request, Run: o.nextRun(), Roots: o.roots(), HasRecords: hasRecords}
+	scope.Add(o.open(), newfiles.Output{View: view})
+	listing, err := jobinput.List(ctx, g, []plan.Stage{{}}, scope)
+	o.check(err)
+	chosen, err := newfiles.Choose(listing.Tracked(), request)
+	if err != nil {
+		return ledger.Proposal{}, "", err
+	}
+	_, err = listing.Split(ctx, chosen, nil)
+	o.check(err)
+	for _, a := range chosen.Accepted {
+		view.Equivalence.Accept(a)
+	}
+	p := ledger.Proposal{
+		Run: scope.Run, Kind: ledger.Incremental, Tracked: true, Agreed: true, Inputs: chosen.Inputs(),
+		Position: listing.Positions()[0].Name, Apart: chosen.Apart, Accepts: view.Equivalence.Salts(),
+	}
+	return p, g.Consumes(), nil
+}
+
+// header is the only text without records.
+const header = "id,name\n"
+
+func hasRecords(_ context.Context, _ *plan.Node, _ string, text []byte) bool {
+	return string(text) != header
 }
 
 // The results of run, besides the names of the files that it has read.
@@ -179,23 +227,17 @@ var (
 )
 
 // run runs an incremental job while these files exist.
-func (o *output) run(request newfiles.Request, files ...ledger.Input) string {
-	p, facts := o.list(files)
-	chosen, err := newfiles.Choose(facts, request)
-	if err != nil {
-		o.t.Log(err)
+func (o *output) run(request newfiles.Request, files ...storedFile) string {
+	p, consumes, err := o.list(request, files)
+	if o.stop = err; fault.IsStop(err) {
 		return stops
 	}
-	change := p.Change()
-	change.Entries = chosen.Entries(facts)
-	loc := o.propose(ledger.Entry{Kind: ledger.Incremental, Position: p.Name, Inputs: chosen.Inputs()})
-	var proposal ledger.Proposal
-	o.check(json.Unmarshal([]byte(loc.Update.Entry), &proposal))
-	proposal.Apart = chosen.Apart
-	loc.Consumes, loc.Update.Roots, loc.Update.Entry = change.Encode(), o.roots(), proposal.Encode()
+	o.check(err)
+	loc := o.proposeAs(p)
+	loc.Consumes, loc.Update.Roots = consumes, o.roots()
 	o.check(o.commit(loc))
 	var read []string
-	for _, in := range chosen.Inputs() {
+	for _, in := range p.Inputs {
 		if in.Use == ledger.Consumed {
 			read = append(read, in.Name)
 		}
@@ -203,15 +245,15 @@ func (o *output) run(request newfiles.Request, files ...ledger.Input) string {
 	return cmp.Or(strings.Join(read, " "), nothing)
 }
 
-func (o *output) expect(want string, request newfiles.Request, files ...ledger.Input) {
+func (o *output) expect(want string, request newfiles.Request, files ...storedFile) {
 	o.t.Helper()
 	if got := o.run(request, files...); got != want {
-		o.t.Fatalf("the run gives %s, want %s", got, want)
+		o.t.Fatalf("the run gives %s, want %s; its error is %v", got, want, o.stop)
 	}
 }
 
 // consume runs the job with files that must all be new.
-func (o *output) consume(files ...ledger.Input) {
+func (o *output) consume(files ...storedFile) {
 	o.t.Helper()
 	var names []string
 	for _, f := range files {
@@ -220,18 +262,26 @@ func (o *output) consume(files ...ledger.Input) {
 	o.expect(strings.Join(names, " "), plain, files...)
 }
 
-type inputs = []ledger.Input
-
-// file returns a file with a modification time, or an object with a version.
-func file(name, content string, version int) ledger.Input {
-	text, size := []byte(content), int64(len(content))
-	in := ledger.FileOnDisk(name, size, time.Unix(int64(version), 0))
-	if !in.OnDisk() {
-		in = ledger.Object(name, size, fmt.Sprint(version))
+// expectStop runs a job without flags, whose stop must have some words.
+func (o *output) expectStop(words string, files ...storedFile) {
+	o.t.Helper()
+	if o.expect(stops, plain, files...); !strings.Contains(o.stop.Error(), words) {
+		o.t.Fatalf("the stop %q lacks %q", o.stop, words)
 	}
-	start, end := text[:min(size, ledger.StartBytes)], text[max(size-ledger.EndBytes, 0):]
-	in.Fingerprint = ledger.FingerprintOf(name, start, end)
-	return in
+}
+
+// storedFile is a file on a disk. Its Input has no fingerprint.
+type storedFile struct {
+	ledger.Input
+	content  string
+	modified time.Time
+}
+
+type inputs = []storedFile
+
+func file(name, content string, seconds int) storedFile {
+	modified := time.Unix(int64(seconds), 0)
+	return storedFile{ledger.FileOnDisk(name, int64(len(content)), modified), content, modified}
 }
 
 var a, b, c = file("/in/a", "apple", 1), file("/in/b", "banana", 2), file("/in/c", "coconut", 3)

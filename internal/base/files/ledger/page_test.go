@@ -13,9 +13,12 @@ import (
 	"fletch/internal/base/files/manifest"
 )
 
+// fillsAPage returns a file whose name does.
+func fillsAPage() storedFile { return file(fmt.Sprintf("/%x", noise(300<<10)), "", 0) }
+
 func TestPages(t *testing.T) {
 	small, many := inputs{a}, slices.Repeat(inputs{a}, ledger.HeadItems)
-	full := append(inputs{{Name: fmt.Sprintf("/%x", noise(300<<10))}}, many...)
+	full := append(inputs{fillsAPage()}, many...)
 	for _, test := range []struct {
 		name  string
 		loads []inputs
@@ -73,7 +76,7 @@ func TestPageIsMergedDuringARead(t *testing.T) {
 	o.load(a)
 	stale := o.open()
 	o.load(b)
-	if _, err := stale.View(t.Context(), ledger.Run{Job: o.job}, o.roots()); !errors.Is(err, ledger.ErrOutdated) {
+	if _, err := stale.View(t.Context(), o.nextRun(), o.scope()); !errors.Is(err, ledger.ErrOutdated) {
 		t.Errorf("got %v, want ErrOutdated", err)
 	}
 }
@@ -84,7 +87,8 @@ func TestNewFilesNeedNoPages(t *testing.T) {
 	o.load(a)
 	o.expect("/in/b", adopt, a, b)
 	o.reads = 0
-	if o.list(inputs{a, b, c}); o.reads > 0 {
+	_, _, err := o.list(plain, inputs{a, b, c})
+	if o.check(err); o.reads > 0 {
 		t.Errorf("the listing reads %d pages", o.reads)
 	}
 }

@@ -24,14 +24,11 @@ func TestRenamedJobContinues(t *testing.T) {
 	o := newOutput(t)
 	o.consume(a)
 	o.job = "renamed"
-	p, facts := o.list(inputs{file("/in/done/a", "apple", 1)})
-	if rival := facts.Files[0].Evidence[0].Rival; rival != "job" {
-		t.Fatalf("the rival is %q", rival)
-	}
-	p.Continue("job")
-	if _, same, err := p.Index.Find(a.Entry()); !same {
-		t.Errorf("the position lacks the consumed file: %v", err)
-	}
+	moved := file("/in/done/a", "apple", 1)
+	o.expectStop("job job has consumed", moved, b)
+	o.expect("/in/b", adopt, moved, b)
+	o.job = "job"
+	o.expect("/in/c", plain, moved, b, c)
 }
 
 func TestJobsWithoutEntriesShareAPosition(t *testing.T) {

@@ -87,29 +87,6 @@ func TestRestoreOfAnUnknownCommit(t *testing.T) {
 	}
 }
 
-func TestSkipsFollowEntriesAndRestores(t *testing.T) {
-	pageEachEntry(t)
-	o := newOutput(t)
-	expect := func(want bool) {
-		t.Helper()
-		if skips := o.view().Skips; skips.Has("sunday") != want {
-			t.Fatalf("after %d commits, the output skips %v", o.commits, skips)
-		}
-	}
-	o.add(ledger.Entry{Kind: ledger.Incremental, Skips: ledger.Skips{"sunday": 1}})
-	expect(true)
-	o.load(a)
-	expect(true)
-	o.add(ledger.Entry{Kind: ledger.Incremental, Name: "sunday", Repair: plan.Redo})
-	expect(false)
-	o.audit.Undone = []string{"c3"}
-	expect(true)
-	o.add(ledger.Entry{Kind: ledger.Full, Replaces: true, Rewrites: true})
-	expect(true)
-	o.add(ledger.Entry{Kind: ledger.Full, Replaces: true})
-	expect(false)
-}
-
 func TestTimeOfTheReplacer(t *testing.T) {
 	pageEachEntry(t)
 	o := newOutput(t)

@@ -14,10 +14,10 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/base/diag/faulttest"
-	"fletch/internal/base/files/jobinput"
 	"fletch/internal/base/files/object"
 	"fletch/internal/base/files/object/objecttest"
 	"fletch/internal/base/files/publish"
+	"fletch/internal/base/files/storagetest"
 	"fletch/internal/base/plan"
 )
 
@@ -35,35 +35,34 @@ func newIngest(t *testing.T, old bool) (j *ingest, parts []string) {
 	j = &ingest{bucket: newBucket(), t: t, in: new(objecttest.Memory)}
 	j.input = serve(j.in) + "in"
 	if old {
-		put(t, j.in, "in/a", "text")
+		put(t, j.in, "in/a", "apple")
 		j.run("words-old-0", "a")
 		parts = []string{"a"}
 	}
-	put(t, j.in, "in/b", "text")
+	put(t, j.in, "in/b", "banana")
 	return j, parts
 }
 
 // tryList returns the location for the commit, and the last elements of the new objects' names.
-func (j *ingest) tryList() (loc plan.Location, names []string, found plan.Found, err error) {
+func (j *ingest) tryList(job string) (loc plan.Location, names []string, found plan.Found, err error) {
 	loc = j.location(plan.Append)
-	g := &plan.Graph{Adopt: j.adopt, Nodes: []plan.Node{
+	g := &plan.Graph{Job: "words", Adopt: j.adopt, Nodes: []plan.Node{
 		{Kind: plan.Source, Source: &plan.Input{Patterns: []string{j.input}, OnlyNew: true}}, {ID: 1, Kind: plan.Sink, Sink: &loc},
 	}}
-	splits, err := jobinput.Splits(j.t.Context(), g, []plan.Stage{{}})
+	splits, err := storagetest.ListNew(j.t.Context(), job, g, []plan.Stage{{}})
 	if err != nil {
 		return loc, nil, found, err
 	}
 	for _, f := range splits[0][0].Files {
 		names = append(names, f.Path[strings.LastIndexByte(f.Path, '/')+1:])
 	}
-	loc.Consumes = g.Consumes()
 	return loc, names, *g.Nodes[0].Source.Found, nil
 }
 
 // begin commits a part with the name of each new object. The function returns the output for one more process of the job.
 func (j *ingest) begin(job string, want ...string) (adopt func() publish.Output, parts []plan.Part) {
 	j.t.Helper()
-	loc, names, _, err := j.tryList()
+	loc, names, _, err := j.tryList(job)
 	if err != nil || !slices.Equal(names, want) {
 		j.t.Fatalf("the job reads %q, want %q: %v", names, want, err)
 	}
@@ -96,7 +95,7 @@ func (j *ingest) look() (names []string) {
 	j.t.Helper()
 	other := *j
 	other.adopt = false
-	_, names, _, err := other.tryList()
+	_, names, _, err := other.tryList(job)
 	if err != nil || slices.Contains(names, "a") {
 		j.t.Errorf("new are %q: %v", names, err)
 	}
@@ -198,7 +197,7 @@ func TestListingWritesNothing(t *testing.T) {
 			}
 			return nil
 		}
-		_, _, _, err := j.tryList()
+		_, _, _, err := j.tryList(job)
 		must(t, err)
 	}
 }
@@ -209,13 +208,13 @@ func TestNewObjects(t *testing.T) {
 	dir := j.input
 	for rest, consumed := range map[string]int{"": 2, "/": 2, "/*": 2, "?region=other": 2, "/a": 1, "/*.csv": 0, "-empty": 0} {
 		j.input = dir + rest
-		if _, names, found, err := j.tryList(); err != nil || len(names) > 0 || found.Consumed != consumed {
+		if _, names, found, err := j.tryList(job); err != nil || len(names) > 0 || found.Consumed != consumed {
 			t.Errorf("%s: new are %q of %+v: %v", j.input, names, found, err)
 		}
 	}
 	j.input = dir
 	put(t, j.in, "in/a", "TEXT")
-	_, _, _, err := j.tryList()
+	_, _, _, err := j.tryList(job)
 	faulttest.Want(t, err, fault.Permanent, dir+"/a has changed", "--adopt")
 }
 
@@ -228,7 +227,7 @@ func TestStoreWithoutList(t *testing.T) {
 	} {
 		j, _ := newIngest(t, true)
 		spoil(j)
-		_, _, _, err := j.tryList()
+		_, _, _, err := j.tryList(job)
 		faulttest.Want(t, err, fault.Permanent, says, "--adopt")
 		j.adopt = true
 		j.run("words-1-0")
@@ -298,7 +297,7 @@ func TestLargeList(t *testing.T) {
 			t.Errorf("the listing holds %d bytes", grown)
 		}
 	}
-	if _, names, found, err := j.tryList(); err != nil || len(names) > 0 || found.Consumed != objects+1 {
+	if _, names, found, err := j.tryList(job); err != nil || len(names) > 0 || found.Consumed != objects+1 {
 		t.Errorf("new are %q of %+v: %v", names, found, err)
 	}
 	if left, err := os.ReadDir(temporary); err != nil || len(left) > 0 {

@@ -191,7 +191,7 @@ func newWorld(t *testing.T, s scenario) *world {
 	if s.consumes {
 		j, _ := newIngest(t, s.old)
 		var err error
-		loc, _, _, err = j.tryList()
+		loc, _, _, err = j.tryList(job)
 		must(t, err)
 		w.start = j.bucket
 	} else if s.redoes {

@@ -1,0 +1,3 @@
+package jobinput
+
+var CheckReplaced = checkReplaced
