@@ -138,18 +138,29 @@ func (*trackedFiles) IsGone(was ledger.Input) (bool, error) {
 	return ledger.FileOnDisk(was.Name, info.Size(), info.ModTime()).Entry() != was.Entry(), nil
 }
 
-// findRepeated compares the new files with each other.
+// findRepeated compares the new files with each other, and with the consumed ones whose content the position lacks.
 func (t *trackedFiles) findRepeated(ctx context.Context) error {
 	inputs := t.inputs()
 	for i, f := range t.Files {
-		if f.MayRepeat || f.Evidence[0].Consumed || f.Evidence[0].Changed {
+		isUnsampled := func(o newfiles.Output) bool { return o.Unsampled.Has(f.Input) }
+		isIndexed := f.Evidence[0].Consumed && !slices.ContainsFunc(t.Outputs, isUnsampled)
+		if f.MayRepeat || isIndexed || f.Evidence[0].Changed {
 			inputs[i].Fingerprint = ledger.Fingerprint{}
 		}
 	}
 	originals, err := ledger.Repeated(ctx, inputs, t)
 	for i := 0; i < len(originals) && err == nil; i++ {
-		if originals[i] >= 0 {
-			t.Files[i].Repeats = t.Files[originals[i]].Name
+		if originals[i] < 0 {
+			continue
+		}
+		later, earlier := &t.Files[i], &t.Files[originals[i]]
+		switch {
+		case earlier.Evidence[0].Consumed:
+			later.Evidence[0].Repeats = earlier.Name
+		case !later.Evidence[0].Consumed:
+			later.Repeats = earlier.Name
+		case later.Head == earlier.Head: // the copy is listed first
+			earlier.Evidence[0].Repeats = later.Name
 		}
 	}
 	return err

@@ -94,7 +94,7 @@ func (t *tracer) visit(ctx context.Context, e *Entry) error {
 		l.writer, l.isEmpty = e, f.Rows == 0
 		dir := path.Dir(f.Name)
 		switch {
-		case l.Consumed, l.isEmpty:
+		case l.Consumed, l.Changed, l.isEmpty:
 		case answers[i].Found():
 			l.Evidence = t.consumedUnder(Arguments{Salt: answers[i].Salt()})
 		case e.Kind == Copy:
@@ -125,7 +125,11 @@ func (t *tracer) originalsOf(ctx context.Context, e *Entry, dir string) ([]*line
 	}
 	originals := make([]*lineage, len(names))
 	for i, name := range names {
-		originals[i] = &lineage{Evidence: cmp.Or(evidence[2*i], evidence[2*i+1])}
+		asRead, here := evidence[2*i], evidence[2*i+1]
+		if here.Changed { // a mirror of the output has other versions
+			here = Evidence{}
+		}
+		originals[i] = &lineage{Evidence: cmp.Or(asRead, here)}
 		if !originals[i].Consumed {
 			t.wanted[name] = originals[i]
 		}

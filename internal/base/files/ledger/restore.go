@@ -37,7 +37,7 @@ func (l *Ledger) restore(ctx context.Context, audit plan.Audit) error {
 		l.revive(e)
 	}
 	for _, e := range slices.Concat(undone, revived) {
-		for _, entry := range e.indexed() {
+		for _, entry := range e.indexed(Input.isGivenUp) {
 			change.Removes[entry.Key()] = true
 		}
 	}
@@ -56,12 +56,14 @@ func among(entries []*Entry, commits []string) []*Entry {
 	return slices.DeleteFunc(slices.Clone(entries), func(e *Entry) bool { return !slices.Contains(commits, e.Commit) })
 }
 
-// indexed returns what an entry has added to the index for its inputs, and a restore takes back. What the user has
-// given up stays so.
-func (e *Entry) indexed() (entries []consumed.Entry) {
+// isGivenUp reports whether the user has said that an input is never read. A restore does not take that back.
+func (in Input) isGivenUp() bool { return in.Use == Skipped || in.Use == Adopted && in.Was == "" }
+
+// indexed returns what an entry has added to the index for its inputs, apart from the omitted ones.
+func (e *Entry) indexed(omits func(Input) bool) (entries []consumed.Entry) {
 	space := consumed.SpaceOf(e.Position)
 	for _, in := range e.Inputs {
-		if givenUp := in.Use == Adopted && in.Was == ""; in.Use == Loaded || givenUp {
+		if in.Use == Loaded || omits(in) {
 			continue
 		}
 		for _, entry := range in.indexEntries(e.Salt()) {
@@ -137,7 +139,7 @@ func (l *Ledger) replay(entries []*Entry, change *consumed.Change) {
 	}
 	l.Manifest.Replacer = h.Replacer
 	for _, e := range entries {
-		for _, entry := range e.indexed() {
+		for _, entry := range e.indexed(func(Input) bool { return false }) {
 			if change.Removes[entry.Key()] {
 				delete(change.Removes, entry.Key())
 				change.Entries = append(change.Entries, entry)

@@ -32,7 +32,8 @@ func (s State) CountSameName(label string) int {
 	hashed := oldRun(label)
 	n := s.countOld(hashed[:nameHashBytes]) - s.countOld(hashed)
 	for _, other := range s.Runs {
-		if its, _, _ := strings.CutLast(other, "/"); its == name && other != label {
+		its, _, _ := strings.CutLast(other, "/")
+		if its == name && other != label && s.countOld(oldRun(other)) == 0 { // a repaired run may be in both lists
 			n++
 		}
 	}

@@ -135,20 +135,8 @@ func (c *chooser) checkRestored() error {
 	if len(c.undone) == 0 || c.Loads {
 		return nil
 	}
-	listed := undoneFiles{}
-	for _, f := range c.Files {
-		listed.add(f.Input)
-	}
 	for _, o := range c.Outputs {
-		var missing []string
-		var runs []ledger.Run
-		for _, e := range slices.Backward(o.Restored) {
-			for _, in := range e.Inputs {
-				if in.Use == ledger.Consumed && in.Size > 0 && !listed.has(in) {
-					missing, runs = append(missing, in.Name), append(runs, e.Run)
-				}
-			}
-		}
+		missing, runs := c.missingAfterRestore(o)
 		if len(missing) > 0 && !c.Adopt {
 			return fault.Stopf("a restore of %s has removed the rows of %s, which the job does not find: put these "+
 				"files back; or %s; or run the job once with --adopt, which gives up their rows",
@@ -157,4 +145,37 @@ func (c *chooser) checkRestored() error {
 		c.adopted = append(c.adopted, missing...)
 	}
 	return nil
+}
+
+// missingAfterRestore returns the files whose rows a restore has removed, and that are not listed. A listed file stands
+// for only one of several with the same content.
+func (c *chooser) missingAfterRestore(o Output) (missing []string, runs []ledger.Run) {
+	hasRows := func(in ledger.Input) bool { return in.Use == ledger.Consumed && in.Size > 0 }
+	wanted := map[string]bool{} // by name
+	for _, e := range o.Restored {
+		for _, in := range e.Inputs {
+			wanted[in.Name] = wanted[in.Name] || hasRows(in)
+		}
+	}
+	renamed := map[string]int{} // the other listed files, by head
+	for _, f := range c.Files {
+		if !wanted[f.Name] && f.Head != "" {
+			renamed[f.Head]++
+		}
+		delete(wanted, f.Name)
+	}
+	for _, e := range slices.Backward(o.Restored) {
+		for _, in := range e.Inputs {
+			switch {
+			case !wanted[in.Name] || !hasRows(in):
+			case renamed[in.Head] > 0:
+				renamed[in.Head]--
+				delete(wanted, in.Name)
+			default:
+				missing = append(missing, in.Name)
+				runs = append(runs, e.Run)
+			}
+		}
+	}
+	return missing, runs
 }
