@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -81,7 +80,7 @@ func writePart(t *testing.T, o publish.Output, attempt string, partition int, te
 	must(t, err)
 	_, err = w.Write([]byte(text))
 	must(t, err)
-	w.AddRows(int64(strings.Count(text, "\n")))
+	w.AddRows(1)
 	p, err := w.Commit()
 	must(t, err)
 	if p.Partition != partition || p.Bytes != int64(len(text)) || p.CRC32C != crc32.Checksum([]byte(text), localfs.Castagnoli) {

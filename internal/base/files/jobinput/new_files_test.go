@@ -330,7 +330,7 @@ func TestNewFileGrows(t *testing.T) {
 		return f.Close()
 	}
 	must(t, read())
-	j.put("text and more", "a")
+	j.put("a is here, and more", "a")
 	faulttest.Want(t, read(), fault.User, r.Path+" has changed while the job ran")
 }
 

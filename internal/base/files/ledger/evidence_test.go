@@ -1,9 +1,6 @@
 package ledger_test
 
-import (
-	"fmt"
-	"testing"
-)
+import "testing"
 
 // TestRecognition lists files after each way in which an output can get the rows of a. Where the output lacks a
 // fingerprint, only a itself can show that the others are new.
@@ -55,17 +52,11 @@ func TestEmptyFileMayChange(t *testing.T) {
 	o.consume(a)
 }
 
+// A file that moves to a known name has changed.
 func TestNumberedRotation(t *testing.T) {
 	o := newOutput(t)
-	o.consume(file("/in/log.0", "night 0", 0))
-	logs := func(night int) (all inputs) {
-		for age := range night + 1 {
-			all = append(all, file(fmt.Sprint("/in/log.", age), fmt.Sprint("night ", night-age), night-age))
-		}
-		return all
-	}
-	for night := 1; night < 4; night++ {
-		o.expectStop("/in/log.0 has changed", logs(night)...)
-		o.expect("/in/log.0", reread, logs(night)...)
-	}
+	o.consume(file("/in/log.0", "tuesday", 2), file("/in/log.1", "monday", 1))
+	logs := inputs{file("/in/log.0", "wednesday", 3), file("/in/log.1", "tuesday", 2), file("/in/log.2", "monday", 1)}
+	o.expectStop("(likewise /in/log.1)", logs...)
+	o.expect("/in/log.0 /in/log.1", reread, logs...)
 }

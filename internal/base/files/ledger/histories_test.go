@@ -103,7 +103,8 @@ func TestRestoreMissesAFileWithACommonHead(t *testing.T) {
 	kept, gone := file("/in/a", head+"a", 1), file("/in/b", head+"b", 2)
 	o.expect("/in/a /in/b", reread, kept, gone)
 	o.audit.Undone = []string{"c1"}
-	o.expect(stops, plain, kept)
+	o.expectStop("the rows of /in/b, which", kept)
+	o.expect("/in/a /in/done/b", reread, kept, file("/in/done/b", gone.content, 2))
 }
 
 func TestRestoreWithADamagedIndex(t *testing.T) {
@@ -121,13 +122,13 @@ func TestDailyRunsNeedNoOldPages(t *testing.T) {
 	var files inputs
 	for day := range 5 {
 		o.root = fmt.Sprintf("/in/%d/", day)
-		files = append(files, file(o.root+"a", header+o.root, day), file(o.root+"b", header, day))
+		files = append(files, file(o.root+"a", header+o.root, day))
 		o.reads = 0
 		_, _, err := o.list(plain, files)
 		if o.check(err); day > 0 && o.reads > 0 {
 			t.Errorf("the listing reads %d of %d pages", o.reads, len(o.pages))
 		}
-		o.expect(o.root+"a "+o.root+"b", plain, files...)
+		o.expect(o.root+"a", plain, files...)
 	}
 }
 

@@ -38,6 +38,8 @@ func TestJobsWithoutEntriesShareAPosition(t *testing.T) {
 	o.consumeHashes(b)
 	o.expect("/in/c", plain, a, b, c)
 	o.job = "job"
+	o.expect(stops, plain, a, b, c) // no entry says which job has consumed the files without fingerprints
+	o.expect(nothing, adopt, a, b, c)
 	o.expect(nothing, plain, a, b, c)
 }
 

@@ -1,10 +1,13 @@
 package ledger_test
 
 import (
+	"errors"
+	"fmt"
 	"slices"
 	"testing"
 
 	"fletch/internal/base/files/ledger"
+	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/files/newfiles"
 	"fletch/internal/base/plan"
 )
@@ -107,4 +110,29 @@ func TestTimeOfTheReplacer(t *testing.T) {
 	withoutEntry := &plan.Update{Commit: "old", Run: "job/thursday/0", Replaces: true}
 	o.check(o.commit(plan.Location{Mode: plan.Append, Update: withoutEntry}))
 	expect(0)
+}
+
+func TestRestoreBringsBackAnAdoptedVersion(t *testing.T) {
+	o := newOutput(t)
+	o.expect(nothing, adopt, a)
+	o.expect("/in/a", reread, file("/in/a", "apricot", 2))
+	o.audit.Undone = []string{"c2"}
+	o.expectStop("has changed", file("/in/a", "apricot", 2))
+}
+
+func TestRestoreKeepsOldRunNames(t *testing.T) {
+	o := newOutput(t)
+	load := func(name string) ledger.Entry { return ledger.Entry{Job: o.job, Name: name, Kind: ledger.Full} }
+	o.add(load("kept"))
+	o.add(load("undone"))
+	later := o.propose(load("later"))
+	for i := range 1000 {
+		later.Update.Supersedes = append(later.Update.Supersedes, fmt.Sprint("job/", i, "/0"))
+	}
+	o.check(o.commit(later))
+	o.audit.Undone = []string{"c2"}
+	if err := o.commit(o.propose(load("kept"))); !errors.Is(err, manifest.ErrDuplicate) {
+		t.Errorf("a run commits twice: %v", err)
+	}
+	o.add(load("undone"))
 }

@@ -93,13 +93,13 @@ func TestReplacementInAMovedDirectory(t *testing.T) {
 	r.expect(stops, plain, file("/moved/part-new", "other rows", 2))
 }
 
-func TestRestoreOfTheReaderBringsBackTheStop(t *testing.T) {
+func TestRestoreOfTheReaderKeepsItsAdoption(t *testing.T) {
 	w, r := newPipeline(t)
 	r.consume(w.writeAs(ledger.Entry{Name: "monday", Kind: ledger.Incremental}, "part-old"))
 	part := w.writeAs(redoFirst, "part-new")
 	r.expect(nothing, adopt, part)
 	r.audit.Undone = []string{"c2"}
-	r.expect(stops, plain, part)
+	r.expect(nothing, plain, part)
 }
 
 func TestAppendsNeedNoPagesOfTheReader(t *testing.T) {

@@ -13,24 +13,21 @@ import (
 
 // What an output may know of the file /in/a.
 var (
-	unknown   = ledger.Evidence{}
-	same      = ledger.Evidence{Known: true, Same: true}
-	changed   = ledger.Evidence{Known: true}
-	loaded    = ledger.Evidence{Load: &ledger.Entry{}}
-	ofRival   = ledger.Evidence{Rival: "other"}
-	moved     = ledger.Evidence{Twins: []ledger.Twin{{Name: "/in/b", Identical: true, Gone: true}}}
-	similar   = ledger.Evidence{Twins: []ledger.Twin{{Name: "/in/b", Gone: true}}}
-	duplicate = ledger.Evidence{Twins: []ledger.Twin{{Name: "/in/b", Identical: true}}}
-	namesake  = ledger.Evidence{Twins: []ledger.Twin{{Name: "/in/eu/a"}}}
-	relocated = ledger.Evidence{Twins: []ledger.Twin{{Name: "/old/a"}}}
-	compacted = ledger.Evidence{Lineage: &ledger.Lineage{Consumed: true}}
-	mixed     = ledger.Evidence{Lineage: &ledger.Lineage{Consumed: true, Unread: true}}
-	rebuilt   = ledger.Evidence{Lineage: &ledger.Lineage{Rebuilt: true, Unread: true}}
+	isUnknown  = ledger.Evidence{}
+	isSame     = ledger.Evidence{Consumed: true, Same: true}
+	isMoved    = ledger.Evidence{Consumed: true, Was: "/in/b"}
+	isChanged  = ledger.Evidence{Changed: true}
+	isRepeated = ledger.Evidence{Repeats: "/in/b"}
+	isMixed    = ledger.Evidence{Mixed: true}
+	isLoaded   = ledger.Evidence{Load: &ledger.Entry{}}
+	isOfRival  = ledger.Evidence{Rival: "other"}
+
+	hasOtherArguments = ledger.Evidence{Consumed: true, Same: true, Other: &ledger.Arguments{Salt: 1}}
 )
 
 // factsOf returns facts with one file, and an output for each piece of evidence.
 func factsOf(evidence ...ledger.Evidence) Facts {
-	f := Facts{Roots: []string{"/in/"}, Files: []File{{Name: "/in/a", Evidence: evidence}}}
+	f := Facts{Roots: []string{"/in/"}, Files: []File{{Name: "/in/a", Size: 1, Evidence: evidence}}}
 	for i := range evidence {
 		f.Outputs = append(f.Outputs, Output{View: &ledger.View{Name: fmt.Sprint("out", i)}, Extends: true})
 	}
@@ -44,14 +41,15 @@ func (f Facts) with(changes ...func(Facts)) Facts {
 	return f
 }
 
-func upserts(f Facts)   { f.Outputs[0].Upserts = true }
-func done(f Facts)      { f.Outputs[0].Done = true }
-func repaired(f Facts)  { f.Outputs[0].Repaired = true }
-func untracked(f Facts) { f.Outputs[0].Untracked = true }
-func lost(f Facts)      { f.Outputs[0].Lost = true }
-func empty(f Facts)     { f.Outputs[0].Extends = false }
-func original(f Facts)  { f.Files[0].Original = true }
-func deferred(f Facts)  { f.Files[0].Deferred = true }
+func upserts(f Facts)    { f.Outputs[0].Upserts = true }
+func unrecorded(f Facts) { f.Outputs[0].Unrecorded = true }
+func lost(f Facts)       { f.Outputs[0].Lost = true }
+func empty(f Facts)      { f.Outputs[0].Extends = false }
+func original(f Facts)   { f.Files[0].Original = true }
+func deferred(f Facts)   { f.Files[0].Deferred = true }
+func mayRepeat(f Facts)  { f.Files[0].MayRepeat = true }
+func repeatsNew(f Facts) { f.Files[0].Repeats = "/in/b" }
+func noBytes(f Facts)    { f.Files[0].Size = 0 }
 
 // outcome says what becomes of the file. An exclamation mark stands for a warning that names it.
 func outcome(facts Facts, request Request) string {
@@ -59,56 +57,33 @@ func outcome(facts Facts, request Request) string {
 	in, recorded := result.Recorded[0]
 	use := cmp.Or(string(in.Use), "read")
 	switch {
-	case err != nil:
+	case fault.IsStop(err):
 		return "stop"
-	case !recorded:
+	case err != nil:
+		return err.Error()
+	case result.Waiting[0]:
 		return "left"
+	case !recorded:
+		return "skipped"
 	case strings.Contains(fmt.Sprint(result.Warnings), in.Name):
 		return use + "!"
 	}
 	return use
 }
 
-func TestStandingsAndFlags(t *testing.T) {
-	for _, test := range []struct {
-		name                 string
-		facts                Facts
-		plain, adopt, reread string
-	}{
-		{"new", factsOf(unknown), "read", "read", "read"},
-		{"beyond the limit", factsOf(unknown).with(deferred), "left", "left", "left"},
-		{"changed", factsOf(changed), "stop", "adopted!", "read!"},
-		{"moved", factsOf(moved), "moved", "moved", "moved"},
-		{"like a vanished file", factsOf(similar), "stop", "adopted!", "read!"},
-		{"like a present file", factsOf(duplicate), "read", "read", "read"},
-		{"like a present file of its name", factsOf(namesake), "read!", "read!", "read!"},
-		{"like a file in a former root", factsOf(relocated), "stop", "adopted!", "read!"},
-		{"loaded", factsOf(loaded), "stop", "adopted!", "read!"},
-		{"of another job", factsOf(ofRival), "stop", "adopted!", "read!"},
-		{"compacted", factsOf(compacted), "moved", "moved", "moved"},
-		{"compacted with new rows", factsOf(mixed), "stop", "adopted!", "read!"},
-		{"rebuilt", factsOf(rebuilt), "stop", "adopted!", "read!"},
+// outcomes has those of a run without a flag, with --adopt and with --reread.
+type outcomes struct {
+	name                 string
+	facts                Facts
+	plain, adopt, reread string
+}
 
-		{"upsert of a loaded file", factsOf(loaded).with(upserts), "read", "read", "read"},
-		{"upsert of a mixed part", factsOf(mixed).with(upserts), "read", "read", "read"},
-		{"upsert of a rebuilt part", factsOf(rebuilt).with(upserts), "read", "read", "read"},
-
-		{"empty output", factsOf(unknown).with(empty), "read", "adopted!", "read"},
-		{"untracked rows", factsOf(unknown).with(untracked), "stop", "adopted!", "read"},
-		{"lost index", factsOf(unknown).with(lost), "stop", "adopted!", "read"},
-
-		{"in one of two outputs", factsOf(same, unknown), "stop", "adopted!", "stop"},
-		{"in two versions", factsOf(same, changed), "stop", "adopted!", "stop"},
-		{"in two accepted versions", factsOf(same, changed).with(repaired), "moved", "moved", "moved"},
-		{"loaded, and of another job", factsOf(loaded, ofRival), "stop", "adopted!", "stop"},
-		{"of another job in one output", factsOf(ofRival, unknown), "stop", "adopted!", "read!"},
-
-		{"half committed", factsOf(same, unknown).with(done), "read", "read", "read"},
-		{"half committed in doubt", factsOf(same, similar).with(done, original), "read!", "read!", "read!"},
-		{"new after half a commit", factsOf(unknown, unknown).with(done), "left", "left", "left"},
-	} {
-		want := map[Request]string{{}: test.plain, {Adopt: true}: test.adopt, {Reread: true}: test.reread}
-		for request, want := range want {
+func checkOutcomes(t *testing.T, request Request, tests []outcomes) {
+	t.Helper()
+	adopt, reread := request, request
+	adopt.Adopt, reread.Reread = true, true
+	for _, test := range tests {
+		for request, want := range map[Request]string{request: test.plain, adopt: test.adopt, reread: test.reread} {
 			if got := outcome(test.facts, request); got != want {
 				t.Errorf("%s with %+v: got %s, want %s", test.name, request, got, want)
 			}
@@ -116,41 +91,76 @@ func TestStandingsAndFlags(t *testing.T) {
 	}
 }
 
-func TestRetryReadsOnlyOriginals(t *testing.T) {
-	for want, facts := range map[string]Facts{"left": factsOf(unknown), "read": factsOf(unknown).with(original)} {
-		if got := outcome(facts, Request{Pinned: true}); got != want {
-			t.Errorf("got %s, want %s", got, want)
-		}
-	}
+func TestIncrementalRun(t *testing.T) {
+	checkOutcomes(t, Request{}, []outcomes{
+		{"new", factsOf(isUnknown), "read", "read", "read"},
+		{"beyond the limit", factsOf(isUnknown).with(deferred), "left", "left", "left"},
+		{"consumed", factsOf(isSame), "skipped", "skipped", "skipped"},
+		{"moved", factsOf(isMoved), "moved", "moved", "moved"},
+		{"changed", factsOf(isChanged), "stop", "adopted!", "read!"},
+		{"changed, and equal files are usual", factsOf(isChanged).with(mayRepeat), "stop", "adopted!", "read!"},
+		{"repeats a consumed file", factsOf(isRepeated), "stop", "adopted!", "read!"},
+		{"repeats a new file", factsOf(isUnknown).with(repeatsNew), "stop", "adopted!", "read!"},
+		{"may repeat", factsOf(isRepeated).with(mayRepeat), "read", "read", "read"},
+		{"other arguments", factsOf(hasOtherArguments), "stop", "skipped", "read!"},
+		{"other arguments, but no bytes", factsOf(hasOtherArguments).with(noBytes), "skipped", "skipped", "skipped"},
+		{"loaded", factsOf(isLoaded), "stop", "adopted!", "read!"},
+		{"upsert of a loaded file", factsOf(isLoaded).with(upserts), "read", "read", "read"},
+		{"of another job", factsOf(isOfRival), "stop", "adopted!", "read!"},
+		{"compacted with new rows", factsOf(isMixed), "stop", "adopted!", "read!"},
+
+		{"empty output", factsOf(isUnknown).with(empty), "read", "adopted!", "read"},
+		{"unrecorded rows", factsOf(isUnknown).with(unrecorded), "stop", "adopted!", "read"},
+		{"lost index", factsOf(isUnknown).with(lost), "stop", "adopted!", "read"},
+
+		{"in one of two outputs", factsOf(isSame, isUnknown), "stop", "adopted!", "stop"},
+		{"in two versions", factsOf(isSame, isChanged), "stop", "adopted!", "read!"},
+		{"moved for one output", factsOf(isSame, isMoved), "moved", "moved", "moved"},
+		{"of another job in one output", factsOf(isOfRival, isUnknown), "stop", "adopted!", "read!"},
+	})
+}
+
+func TestNamedLoad(t *testing.T) {
+	checkOutcomes(t, Request{Loads: true}, []outcomes{
+		{"new", factsOf(isUnknown), "read", "read", "read"},
+		{"empty output", factsOf(isUnknown).with(empty), "read", "read", "read"},
+		{"consumed", factsOf(isSame), "stop", "skipped", "read!"},
+		{"moved", factsOf(isMoved), "stop", "moved", "read!"},
+		{"changed", factsOf(isChanged), "stop", "adopted!", "read!"},
+		{"repeated", factsOf(isRepeated), "stop", "adopted!", "read!"},
+	})
+}
+
+func TestRetry(t *testing.T) {
+	checkOutcomes(t, Request{Pinned: true}, []outcomes{
+		{"original", factsOf(isUnknown).with(original), "read", "read", "read"},
+		{"late", factsOf(isUnknown), "left", "left", "left"},
+	})
+}
+
+func TestRetryAfterHalfACommit(t *testing.T) {
+	checkOutcomes(t, Request{Pinned: true, Partial: true}, []outcomes{
+		{"original", factsOf(isUnknown).with(original), "read", "read", "read"},
+		{"the first try has answered the stop", factsOf(isRepeated).with(original), "read", "read", "read"},
+		{"late", factsOf(isChanged), "left", "left", "left"},
+		{"in one of two outputs", factsOf(isSame, isUnknown).with(original), "stop", "adopted!", "stop"},
+	})
 }
 
 func TestStopDescribesEachKindOnce(t *testing.T) {
-	facts := factsOf(changed)
-	for i, e := range []ledger.Evidence{similar, changed, changed, ofRival, changed, changed, mixed} {
-		in := ledger.Input{Name: fmt.Sprint("/in/", i)}
+	facts := factsOf(isChanged)
+	for i, e := range []ledger.Evidence{isRepeated, isChanged, isChanged, isOfRival, isChanged, isChanged, isMixed} {
+		in := ledger.Input{Name: fmt.Sprint("/in/", i), Size: 1}
 		facts.Files = append(facts.Files, File{Input: in, Evidence: []ledger.Evidence{e}})
 	}
 	_, err := Choose(facts, Request{})
-	if err == nil || fault.ClassOf(err) != fault.Permanent {
-		t.Fatalf("got %v, want a permanent error", err)
+	if !fault.IsStop(err) {
+		t.Fatalf("got %v, want a stop", err)
 	}
 	const others = "likewise /in/1, /in/2, /in/4 and 1 more"
-	for _, want := range []advice{"input /in/a", others, changedAdvice, eitherAdvice, rivalAdvice, mixedAdvice} {
-		if strings.Count(err.Error(), string(want)) != 1 {
+	for _, want := range []string{"/in/a has changed", others, "/in/0 begins with", "job other", "/in/6 was compacted"} {
+		if strings.Count(err.Error(), want) != 1 {
 			t.Errorf("%q should have %q once", err, want)
-		}
-	}
-}
-
-func TestCheckLoad(t *testing.T) {
-	for stops, all := range map[bool][]ledger.Evidence{
-		true:  {same, changed, moved, similar, compacted},
-		false: {unknown, duplicate, ofRival},
-	} {
-		for _, e := range all {
-			if err := CheckLoad(factsOf(e)); (err != nil) != stops {
-				t.Errorf("%+v: got %v", e, err)
-			}
 		}
 	}
 }
