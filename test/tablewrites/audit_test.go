@@ -85,9 +85,9 @@ func (m *maintainer) do(script string) {
 func (m *maintainer) step(step string) {
 	switch verb, n := step[:len(step)-1], int(step[len(step)-1]-'0'); {
 	case step == "other":
-		m.add("z1")
+		m.addAsOther("z1")
 	case step == "truncate":
-		m.add("", sink.Replace())
+		m.addAsOther("", sink.Replace())
 	case step == "rowless":
 		m.store(step, "")
 	case step == "old":
@@ -137,7 +137,7 @@ func (m *maintainer) refill() {
 	if m.catalog == nil {
 		return
 	}
-	m.add("a1")
+	m.addAsOther("a1")
 	m.catalog.edit(func(meta jsonObject) { lastSummary(meta)["engine-name"] = "spark" })
 }
 
@@ -153,7 +153,7 @@ func (m *maintainer) storeAsVersion19() {
 		m.overwrite(key, strings.Replace(m.text(key), `,"fletchSink":"old"`, "", 1))
 		return
 	}
-	m.add("")
+	m.addAsOther("")
 	before := maps.Clone(m.catalog.meta["properties"].(jsonObject))
 	m.store("old", "a1")
 	m.catalog.edit(func(meta jsonObject) {
@@ -179,7 +179,7 @@ func (m *maintainer) expireVersion(n int) {
 	for range 10 {
 		m.log(`{"commitInfo":{}}`)
 	}
-	m.add("z0") // with a checkpoint
+	m.addAsOther("z0") // with a checkpoint
 	must(0, m.Delete(m.t.Context(), commitKey(n)))
 }
 
@@ -271,7 +271,7 @@ func TestCommitDoesNotRepeatTheAudit(t *testing.T) {
 	for range 10 {
 		l.log(`{"commitInfo":{}}`)
 	}
-	l.add("z0") // with a checkpoint
+	l.addAsOther("z0") // with a checkpoint
 	s := l.steps()
 	l.audit(s)
 	l.Fail = func(_, key string) error {

@@ -93,10 +93,11 @@ func TestRacingJobs(t *testing.T) {
 	for _, format := range []string{"disk", "delta", "iceberg"} {
 		l := newLake(t, format)
 		var jobs sync.WaitGroup
+		configs := []local.Config{{RunID: "monday"}, {}}
 		for _, r := range rows("a1 a2 a3 b4 b5 b6") {
 			jobs.Go(func() {
 				job := write(l, engine.FromSlice(engine.NewJob(string(rune('a'+r.N))), []row{r}), l.create)
-				l.outcome(l.run(job, local.Config{RunID: "monday"}), "")
+				l.outcome(l.run(job, configs[r.N%2]), "")
 			})
 		}
 		jobs.Wait()
@@ -233,7 +234,10 @@ func TestStateSurvives(t *testing.T) {
 		l.outcome(copyNew("monday"), "")
 		l.expect("a1 b1 z0 z0")
 		l.add("c1", sink.Replace())
-		l.outcome(copyNew("tuesday"), "")
+		l.stopped(copyNew("tuesday"), "has overwritten rows")
+		l.expect("c1")
+		tuesday := write(l, delta.Read[row](newJob(), source.root, delta.OnlyNewRows()))
+		l.outcome(l.run(tuesday, adopting(ordinary("tuesday"))), "")
 		l.expect("a2 c1")
 		source.add("a3")
 		l.outcome(copyNew("", l.partitions), "append instead")

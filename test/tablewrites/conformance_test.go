@@ -42,7 +42,7 @@ func asConnector(l *lake, options ...sink.Option) connector.Sink[row, []string] 
 					Commit: func(_ context.Context, _ string, all []string) error { receipts = all; return nil },
 				}
 			}
-			if _, err := local.Run(ctx, job, local.Config{}); err != nil {
+			if _, err := local.Run(ctx, asOther(job), local.Config{}); err != nil {
 				return nil, err
 			}
 			return receipts, nil

@@ -127,7 +127,7 @@ func (h *history) othersCommit(commits int) {
 	}
 	h.commits++
 	job := write(h.lake, jsonio.Read[struct{ N int64 }](newJob(), h.input+"/1.jsonl"))
-	must(local.Run(h.tb.Context(), job, local.Config{}))
+	must(local.Run(h.tb.Context(), asOther(job), local.Config{}))
 }
 
 func (h *history) copyLastSnapshot(meta jsonObject) {

@@ -159,6 +159,26 @@ func (l *lake) add(text string, options ...sink.Option) {
 	l.outcome(put(l, rows(text), append(options, sink.By("part"))...), "")
 }
 
+// asOther makes a job commit its last sink without a ledger, as other programs do.
+func asOther(job *engine.Job) *engine.Job {
+	job.Program()[len(job.Program())-1].Connector.State = false
+	return job
+}
+
+func (l *lake) addAsOther(text string, options ...sink.Option) {
+	l.t.Helper()
+	job := write(l, engine.FromSlice(newJob(), rows(text)), append(options, sink.By("part"), l.create)...)
+	l.outcome(l.run(asOther(job), local.Config{}), "")
+}
+
+// stopped checks that an error is a stop with some text.
+func (l *lake) stopped(err error, want string) {
+	l.t.Helper()
+	if l.outcome(err, want); !fault.IsStop(err) {
+		l.t.Errorf("%v is not a stop", err)
+	}
+}
+
 // outcome checks that there is an error with some text, or none.
 func (l *lake) outcome(err error, want string) {
 	l.t.Helper()
@@ -242,7 +262,7 @@ func (l *lake) alter(change func(columns []any) []any) {
 // expire appends the row z0, and removes all history before that.
 func (l *lake) expire() {
 	if l.catalog != nil {
-		l.add("z0")
+		l.addAsOther("z0")
 		l.catalog.edit(func(meta jsonObject) { all := meta["snapshots"].([]any); meta["snapshots"] = all[len(all)-1:] })
 		return
 	}
@@ -250,6 +270,6 @@ func (l *lake) expire() {
 		l.log(`{"commitInfo":{}}`)
 	}
 	old := l.names("_delta_log/0")
-	l.add("z0")
+	l.addAsOther("z0")
 	must(0, l.Delete(l.t.Context(), old...))
 }

@@ -20,7 +20,7 @@ func TestOutcomeWithoutHistory(t *testing.T) {
 		name          string
 		before, after []string // other jobs; R replaces the table
 		answer        error
-		fails, has    string
+		has           string
 	}{
 		{name: "overtaken", before: []string{"b1"}, has: "a1 a2 b1"},
 		{name: "overtaken twice", before: []string{"b1", "b2"}, has: "a1 a2 b1 b2"},
@@ -28,7 +28,7 @@ func TestOutcomeWithoutHistory(t *testing.T) {
 		{name: "followed", after: []string{"b1", "b2"}, has: "a1 a2 b1 b2"},
 		{name: "sent twice", after: []string{"b1"}, answer: errRequirement, has: "a1 a2 b1"},
 		{name: "lost answer", after: []string{"b1"}, answer: errLost, has: "a1 a2 b1"},
-		{name: "no trace", after: []string{"R"}, answer: errLost, fails: "may be published"},
+		{name: "no trace", after: []string{"R"}, answer: errLost}, // only the ledger has the commit
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			l := withoutHistory(t)
@@ -47,7 +47,7 @@ func TestOutcomeWithoutHistory(t *testing.T) {
 				defer run(test.after)
 				return errors.Join(commit(), test.answer)
 			})
-			l.outcome(put(l, rows("a2")), test.fails)
+			l.outcome(put(l, rows("a2")), "")
 			l.expect(test.has)
 		})
 	}

@@ -6,9 +6,11 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/fault"
+	"fletch/engine"
+	"fletch/format/jsonio"
 	"fletch/format/sink"
 	"fletch/internal/base/plan"
+	"fletch/local"
 )
 
 // stops checks that both the check and the commit of a repair name some evidence of other writers.
@@ -16,9 +18,7 @@ func (l *lake) stops(repair stagedRun, evidence string) {
 	l.t.Helper()
 	for _, err := range []error{repair.check(), repair.commit()} {
 		l.outcome(err, evidence)
-		if l.outcome(err, "--adopt"); !fault.IsStop(err) {
-			l.t.Errorf("%v is not a stop", err)
-		}
+		l.stopped(err, "--adopt")
 	}
 }
 
@@ -63,7 +63,7 @@ func TestRebuildTracesDeletes(t *testing.T) {
 	for operation, stops := range map[string]bool{"DELETE": false, "UPDATE": true} {
 		l := newLake(t, "delta")
 		all := rebuildOf(l.commitRun("a1 a2", nil))
-		l.add("a1", sink.Replace())
+		l.addAsOther("a1", sink.Replace())
 		key := l.lastCommitKey()
 		l.overwrite(key, strings.Replace(l.text(key), "WRITE", operation, 1))
 		if stops {
@@ -80,7 +80,7 @@ func TestRebuildChecksItsOwnBase(t *testing.T) {
 	inBoth(t, func(_ *testing.T, l *lake) {
 		again := l.stageRun("a2", rebuildOf(l.commitRun("a1", nil)))
 		l.outcome(again.check(), "")
-		l.add("a9")
+		l.addAsOther("a9")
 		l.stops(again, "has added the data file")
 		l.expect("a1 a9")
 	})
@@ -88,10 +88,67 @@ func TestRebuildChecksItsOwnBase(t *testing.T) {
 
 func TestRedoReplacesPartitionsOfItsJob(t *testing.T) {
 	inBoth(t, func(_ *testing.T, l *lake) {
-		l.add("c0")
+		l.addAsOther("c0")
 		l.commitRun("b1", nil, l.partitions)
 		second := l.commitRun("a2", nil, l.partitions)
 		l.commitRun("a3 b3", second, l.partitions)
 		l.expect("a3 b3 c0")
+	})
+}
+
+func adopting(config local.Config) local.Config {
+	config.Adopt = true
+	return config
+}
+
+func TestOthersRowsStopOnlyARebuild(t *testing.T) {
+	withPipelines(t, func(p pipeline) {
+		second := p.downstream
+		p.deliver("mon", "a1")
+		p.outcome(p.ingest(ordinary("mon"), second), "")
+		second.addAsOther("a9")
+		p.deliver("tue", "a2")
+		p.outcome(p.ingest(ordinary("tue"), second), "")
+		p.deliver("mon", "a3")
+		p.stopped(p.ingest(rebuild("all"), second), "rows that other writers")
+		p.expect("a1 a2")
+		second.expect("a1 a2 a9")
+		p.outcome(p.ingest(adopting(rebuild("all")), second), "")
+		p.expect("a2 a3")
+		second.expect("a2 a3")
+	})
+}
+
+func TestOthersRowsOvertakeARebuild(t *testing.T) {
+	withPipelines(t, func(p pipeline) {
+		second := p.downstream
+		p.deliver("mon", "a1")
+		p.outcome(p.ingest(ordinary("mon"), second), "")
+		p.deliver("mon", "a2")
+		second.aroundCommit(func(commit func() error) error { second.addAsOther("a9"); return commit() })
+		p.outcome(p.ingest(rebuild("all"), second), "--adopt")
+		second.expect("a1 a9")
+		p.outcome(p.ingest(adopting(rebuild("all")), second), "")
+		p.outcome(p.ingest(ordinary("tue"), second), "")
+		p.expect("a2")
+		second.expect("a2")
+	})
+}
+
+func TestRedoKeepsOthersPartitions(t *testing.T) {
+	withPipelines(t, func(p pipeline) {
+		load := func(config local.Config, text string) error {
+			in := engine.Filter(jsonio.Read[row](engine.NewJob("load"), p.deliver(config.RunID, text)), hasPart)
+			return p.run(write(p.lake, in, p.partitions), config)
+		}
+		p.addAsOther("")
+		p.outcome(load(ordinary("mon"), "a1 b1"), "")
+		p.outcome(load(ordinary("tue"), "b2"), "")
+		p.addAsOther("b9 c9")
+		p.outcome(load(redo("mon"), "a3 b3"), "")
+		p.stopped(load(redo("mon"), "a4 b4 c4"), "rows that other writers")
+		p.expect("a3 b2 b9 c9")
+		p.outcome(load(adopting(redo("mon")), "a4 b4 c4"), "")
+		p.expect("a4 b2 b9 c4")
 	})
 }

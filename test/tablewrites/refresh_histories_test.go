@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"fletch/engine"
+	"fletch/fault"
 	"fletch/format/jsonio"
 	"fletch/format/sink"
 	"fletch/format/source"
@@ -63,7 +64,8 @@ func (m *mixer) follow(meanwhile func()) {
 		return m.run(write(m.lake, interrupt(numbers, meanwhile)), config)
 	}
 	err := run(local.Config{})
-	if err != nil && strings.Contains(err.Error(), "was part of the full load") {
+	text := fmt.Sprint(err)
+	if fault.IsStop(err) && (strings.Contains(text, overwritten) || strings.Contains(text, "was part of the full load")) {
 		err = run(local.Config{Adopt: true})
 	}
 	m.note("incremental run", err)

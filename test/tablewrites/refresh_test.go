@@ -71,17 +71,25 @@ func (r refresher) refresh(name, warning string) {
 	}
 }
 
+const overwritten = "of job refresh has overwritten rows"
+
+// adoptRefresh follows the advice of the incremental job.
+func (r refresher) adoptRefresh() {
+	r.t.Helper()
+	r.stopped(r.try(local.Config{}), overwritten)
+	r.outcome(r.try(local.Config{Adopt: true}), "")
+}
+
 func TestRefreshAheadOfThePosition(t *testing.T) {
 	withRefreshers(t, func(_ *testing.T, r refresher) {
 		r.ingest(2)
 		r.arrive(1)
-		r.refresh("", "give such runs a name")
+		r.refresh("", "")
 		r.refresh("named", "")
 		rewrite := write(r.lake, read[number](r.lake, engine.NewJob("rewrite")), sink.Replace())
 		r.outcome(r.run(rewrite, local.Config{RunID: "named"}), "")
 		r.arrive(1)
-		r.outcome(r.try(local.Config{}), "was part of the full load")
-		r.outcome(r.try(local.Config{Adopt: true}), "")
+		r.adoptRefresh()
 		r.expectEachFileOnce()
 	})
 }
@@ -102,7 +110,8 @@ func TestRefreshIsRetriedLate(t *testing.T) {
 		r.outcome(err, "a bug")
 		r.ingest(1)
 		r.refresh("named", "reads all that is there now")
-		r.ingest(1)
+		r.arrive(1)
+		r.adoptRefresh()
 		r.expectEachFileOnce()
 	})
 }
@@ -123,8 +132,7 @@ func TestRefreshOvertakes(t *testing.T) {
 		numbers := jsonio.ReadWith[number](newJob(), r.input, source.OnlyNewFiles())
 		job := write(r.lake, interrupt(numbers, func() { r.refresh("named", "") }))
 		r.outcome(r.run(job, local.Config{}), "run it again")
-		r.outcome(r.try(local.Config{}), "was part of the full load")
-		r.outcome(r.try(local.Config{Adopt: true}), "")
+		r.adoptRefresh()
 		r.expectEachFileOnce()
 	})
 }
@@ -141,8 +149,11 @@ func TestRefreshByAJobWithOtherRows(t *testing.T) {
 	r.ingest(1)
 	r.arrive(1)
 	r.refresh("first", "")
-	r.outcome(r.try(local.Config{Reread: true}), "")
-	r.arrive(1)
+	r.stopped(r.try(local.Config{Reread: true}), overwritten)
+	r.stopped(r.try(rebuild("all")), "--adopt")
+	r.outcome(r.try(adopting(rebuild("all"))), "")
+	r.ingest(1)
+	r.expectEachFileOnce()
 	r.refresh("second", "")
-	r.outcome(r.try(local.Config{}), "was part of the full load")
+	r.stopped(r.try(local.Config{}), overwritten)
 }

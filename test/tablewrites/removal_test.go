@@ -48,7 +48,7 @@ func (l *lake) lastCommitKey() string {
 
 // compact rewrites all files, as another program.
 func (l *lake) compact() {
-	must(0, l.run(write(l, read[row](l, newJob()), sink.Replace()), local.Config{}))
+	must(0, l.run(asOther(write(l, read[row](l, newJob()), sink.Replace())), local.Config{}))
 	if l.catalog != nil {
 		l.catalog.edit(func(meta jsonObject) { lastSummary(meta)["operation"] = "replace" })
 		return
@@ -82,9 +82,9 @@ func (l *lake) undo() {
 
 func TestRemoval(t *testing.T) {
 	inBoth(t, func(_ *testing.T, l *lake) {
-		l.add("a0")
+		l.addAsOther("a0")
 		again := l.stageRun("a2 c2", l.commitRun("a1 b1", nil))
-		l.aroundCommit(func(commit func() error) error { l.add("a9"); return commit() })
+		l.aroundCommit(func(commit func() error) error { l.addAsOther("a9"); return commit() })
 		l.outcome(again.commit(), "")
 		l.expect("a0 a2 a9 c2")
 		nothing := l.commitRun("", &plan.Removal{Files: again.files})
@@ -101,7 +101,7 @@ func TestRemoval(t *testing.T) {
 func TestRemovalOfAReplacement(t *testing.T) {
 	inBoth(t, func(_ *testing.T, l *lake) {
 		first := l.commitRun("a1 b1", nil, l.partitions)
-		l.add("a9 b9 c9 d9")
+		l.addAsOther("a9 b9 c9 d9")
 		l.stops(l.stageRun("a2 c2", first, l.partitions), "has added the data file")
 		first.ErasesOthers = true
 		l.commitRun("a2 c2", first, l.partitions)
@@ -109,7 +109,7 @@ func TestRemovalOfAReplacement(t *testing.T) {
 
 		l.stops(l.stageRun("a1", new(plan.Removal), sink.Replace()), "has added the data file")
 		first = l.commitRun("a1", &plan.Removal{ErasesOthers: true}, sink.Replace())
-		l.add("a9")
+		l.addAsOther("a9")
 		l.commitRun("b2", first, sink.Replace())
 		l.expect("a9 b2")
 	})

@@ -114,7 +114,8 @@ func TestRedoOfARestoredTable(t *testing.T) {
 }
 
 func TestInexactRedoChangesNoOutput(t *testing.T) {
-	for _, change := range []func(*lake){(*lake).compact, func(l *lake) { l.add("a1", l.partitions) }} {
+	overwrite := func(l *lake) { l.addAsOther("a1", l.partitions) }
+	for hasOthers, change := range map[bool]func(*lake){false: (*lake).compact, true: overwrite} {
 		withPipelines(t, func(p pipeline) {
 			second := p.downstream
 			p.deliver("mon", "a1 a2")
@@ -123,11 +124,16 @@ func TestInexactRedoChangesNoOutput(t *testing.T) {
 			p.deliver("mon", "a3")
 			files := func() []string { return slices.Concat(p.names(""), second.names("")) }
 			before, err := files(), p.ingest(redo("mon"), second)
-			p.outcome(err, "is no longer part of the table")
+			p.stopped(err, "is no longer part of the table")
 			if p.outcome(err, "--rebuild"); !slices.Equal(files(), before) {
 				p.t.Errorf("the files were %v, and are %v", before, files())
 			}
-			p.outcome(p.ingest(rebuild("all"), second), "")
+			all := rebuild("all")
+			if hasOthers {
+				p.stopped(p.ingest(all, second), "--adopt")
+				all.Adopt = true
+			}
+			p.outcome(p.ingest(all, second), "")
 			p.deliver("tue", "b1")
 			p.outcome(p.ingest(ordinary("tue"), second), "")
 			p.expect("a3 b1")

@@ -52,7 +52,7 @@ func TestAdoptNamesWhatItSkips(t *testing.T) {
 	l.add("a1 a2")
 	file := l.names(".parquet")[0]
 	l.add("b1", sink.Replace())
-	l.expectSkipped(last, "version 2 (WRITE)")
+	l.expectSkipped(last, "version 3 (WRITE)")
 	must(0, l.Delete(t.Context(), file))
 	l.expectSkipped(last, path.Base(file)+" (2 rows)")
 }

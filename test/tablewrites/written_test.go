@@ -12,7 +12,7 @@ import (
 
 // stagePartitions stages the replacement of the partitions a and b, and returns their files.
 func stagePartitions(l *lake) (s *exec.Connector, receipts []string, a, b plan.Written) {
-	l.add("a1 b1 c1")
+	l.addAsOther("a1 b1 c1")
 	s, receipts = l.steps(l.partitions), l.receipts("id", "a2 a3 b2", l.partitions)
 	files := must(s.Written(l.t.Context(), "id", receipts))
 	slices.SortFunc(files, func(a, b plan.Written) int { return strings.Compare(a.Replaces, b.Replaces) })

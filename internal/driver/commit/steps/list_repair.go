@@ -32,7 +32,7 @@ func (l *lister) readHistories(ctx context.Context) (err error) {
 func (l *lister) repairInputs(ctx context.Context) (map[int][]plan.Split, *plan.Progress, error) {
 	target := l.decision.Target
 	for _, o := range target.Outputs {
-		if err := l.checkRemoval(ctx, o.Node, target.Removal(o), "", nil); err != nil {
+		if err := l.checkRemoval(ctx, o.Node, target.Removal(o), stagedRows{}); err != nil {
 			return nil, nil, cmp.Or(l.checkCurrent(ctx, o.Node, o.View.Commits), err)
 		}
 	}

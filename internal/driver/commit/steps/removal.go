@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"fletch/engine/exec"
@@ -34,16 +35,26 @@ func needsNoRemoval(n *plan.Node, r *plan.Removal) bool {
 	return r == nil || n.Replaces() || !r.All && r.Rows == 0 && (n.Appends() || len(r.Later) == 0)
 }
 
-// checkRemoval returns an error unless a sink can make a removal exactly. id is empty before anything is staged.
-func (j *Job) checkRemoval(ctx context.Context, n *plan.Node, r *plan.Removal, id string, receipts []string) error {
+// stagedRows are what a repair has staged for a sink. They are zero at the listing.
+type stagedRows struct {
+	id       string
+	receipts []string
+	spared   []string // the partitions of a table that later runs have replaced
+}
+
+// checkRemoval returns an error unless a sink can make a removal exactly.
+func (j *Job) checkRemoval(ctx context.Context, n *plan.Node, r *plan.Removal, staged stagedRows) error {
 	if n.WritesFiles() {
 		return j.refusal(n, jobinput.CheckRemoval(ctx, *n.Sink, *r))
 	}
 	op := j.Program[n.ID].In(j.Graph)
-	check := stepsFor(op, plan.RunCommit{Job: j.Graph.Job, Run: j.Graph.Run.ID, Removal: r}).CheckRemoval
+	steps := stepsFor(op, plan.RunCommit{Job: j.Graph.Job, Run: j.Graph.Run.ID, Removal: r})
+	if len(staged.spared) > 0 {
+		steps = steps.Sparing(staged.spared)
+	}
 	var err error
-	if check != nil {
-		err = call(ctx, op, func() error { return check(ctx, id, receipts) })
+	if steps.CheckRemoval != nil {
+		err = call(ctx, op, func() error { return steps.CheckRemoval(ctx, staged.id, staged.receipts) })
 	} else if !needsNoRemoval(n, r) {
 		err = errNoRemoval
 	}
@@ -77,6 +88,7 @@ func (r *run) checkStaged(ctx context.Context, n *plan.Node, parts []plan.Part) 
 		return named(n, err)
 	}
 	receipts, _ := receiptsOf(parts)
+	staged := stagedRows{id: r.outputID(n), receipts: receipts}
 	if n.WritesTable() && n.Connector.Effect == plan.Upserts {
 		table := connectorSink{id: r.outputID(n), op: r.Program[n.ID].In(r.Graph)}
 		_, files, err := table.spareOvertaken(ctx, commit, receipts)
@@ -86,8 +98,13 @@ func (r *run) checkStaged(ctx context.Context, n *plan.Node, parts []plan.Part) 
 		if err := commit.CheckPartitions(ctx, files); err != nil {
 			return r.refusal(n, err)
 		}
+		spared, err := commit.Overtaken(ctx)
+		if err != nil {
+			return named(n, err)
+		}
+		staged.spared = slices.Sorted(maps.Keys(spared))
 	}
-	if err := r.checkRemoval(ctx, n, commit.Run.Removal, r.outputID(n), receipts); err != nil {
+	if err := r.checkRemoval(ctx, n, commit.Run.Removal, staged); err != nil {
 		return cmp.Or(r.checkCurrent(ctx, n, seen), err)
 	}
 	return nil
