@@ -86,8 +86,7 @@ func (h history) prepare(ctx context.Context) error {
 // arrive adds files with one event each, and different contents.
 func (h history) arrive(first, files int64) (err error) {
 	for id := first; id < first+files && err == nil; id++ {
-		event := fmt.Appendf(nil, `{"id": %d, "time": "2026-05-04T08:15:00Z", "message": "door opened"}`+"\n", id)
-		err = os.WriteFile(filepath.Join(h.input(), fmt.Sprint("events-", id, ".jsonl")), event, 0o644)
+		err = os.WriteFile(filepath.Join(h.input(), fmt.Sprint("events-", id, ".jsonl")), event(id), 0o644)
 	}
 	return err
 }

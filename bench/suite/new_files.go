@@ -16,9 +16,10 @@ import (
 )
 
 const (
-	gnuFind   = "find"
-	arrivals  = 10
-	eventLine = `{"id": 1, "time": "2026-05-04T08:15:00Z", "message": "door opened"}` + "\n"
+	gnuFind  = "find"
+	arrivals = 10
+	// eventFormat takes a number, because equal files would stop the job.
+	eventFormat = `{"id": %d, "time": "2026-05-04T08:15:00Z", "message": "door opened"}` + "\n"
 )
 
 // newFiles runs the example ingest over a directory with many consumed files and a few new ones. find has to stat each file as well, because
@@ -34,7 +35,7 @@ func newFiles(ctx context.Context, c Config) (_ []report.Row, err error) {
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	all, adopted, consumed := filepath.Join(dir, "all"), filepath.Join(dir, "adopted"), c.scaled(1e6)
 	fmt.Fprintf(c.Progress, "create %s files\n", count(consumed))
-	if err := createFiles(ctx, all, "consumed-", consumed, ""); err != nil {
+	if err := createFiles(ctx, all, "consumed-", consumed, func(int64) []byte { return nil }); err != nil {
 		return nil, err
 	}
 	adopt := exec.CommandContext(ctx, c.bin("ingest"), inputOutput(all)(adopted)...)
@@ -42,7 +43,7 @@ func newFiles(ctx context.Context, c Config) (_ []report.Row, err error) {
 	if out, err := adopt.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("%s: %w\n%s", adopt, err, out)
 	}
-	if err := createFiles(ctx, all, "new-", arrivals, eventLine); err != nil {
+	if err := createFiles(ctx, all, "new-", arrivals, event); err != nil {
 		return nil, err
 	}
 	var uncopied error
@@ -65,10 +66,12 @@ func newFiles(ctx context.Context, c Config) (_ []report.Row, err error) {
 	return rows, nil
 }
 
-func createFiles(ctx context.Context, dir, prefix string, n int64, text string) error {
+func event(id int64) []byte { return fmt.Appendf(nil, eventFormat, id) }
+
+func createFiles(ctx context.Context, dir, prefix string, n int64, text func(int64) []byte) error {
 	err := os.MkdirAll(dir, 0o755)
 	for i := int64(0); i < n && err == nil; i++ {
-		err = errors.Join(context.Cause(ctx), os.WriteFile(filepath.Join(dir, prefix+strconv.FormatInt(i, 10)+".jsonl"), []byte(text), 0o644))
+		err = errors.Join(context.Cause(ctx), os.WriteFile(filepath.Join(dir, prefix+strconv.FormatInt(i, 10)+".jsonl"), text(i), 0o644))
 	}
 	return err
 }
