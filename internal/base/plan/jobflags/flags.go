@@ -27,18 +27,20 @@ func (c CommandLine) Flags(g *plan.Graph, ignored []string, dir string) plan.Fla
 	isIgnored := func(name string) bool { return flags[name] == plan.IgnoredFlag }
 	names := namesOf(g, dir)
 	for name, values := range c.values(isIgnored) {
-		if !isIgnored(name) {
-			flags[name] = digest(values, names)
+		for i, value := range values {
+			values[i] = names.normalize(value)
+		}
+		// Giving such a flag is another spelling of its default. Without the set, it may be a switch before a path.
+		onlyNames := c.set != nil && !slices.ContainsFunc(values, func(value string) bool { return value != leftOut })
+		if !isIgnored(name) && !onlyNames {
+			flags[name] = digest(values)
 		}
 	}
 	return flags
 }
 
 // digest returns a short hash of the values of one flag.
-func digest(values []string, names *names) string {
-	for i, value := range values {
-		values[i] = names.normalize(value)
-	}
+func digest(values []string) string {
 	// The number of inputs and outputs does not count either.
 	values = slices.CompactFunc(values, func(a, b string) bool { return a == b && strings.Contains(a, leftOut) })
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q", values))

@@ -75,6 +75,9 @@ func TestEqualCommands(t *testing.T) {
 			"--out a,b | write=a table=b", "--out a --out b | write=a write=b", "--out . | write=a",
 			"--out s3://b/lake?region=x | write=s3://b/lake/a?region=x",
 		},
+		"defaults": {
+			"--a 1 | new=in parse=a,in", "--a 1 --in in | new=in parse=a,in", "--a 1 --out b | new=in write=b parse=a,out",
+		},
 		"kinds": {"dir:lake | write=lake", "dir:./lake | write=./lake", "dir:a dir:b | write=a write=b"},
 		"database": {
 			"--db pg://h/d | db=pg://h/d", "--db pg://me:new@h:1/d?ssl=no | db=pg://me:new@h:1/d?ssl=no",

@@ -55,7 +55,7 @@ func (d *decider) complete(n *plan.Node, o runs.Output) {
 func (d *decider) hasRun(n *plan.Node, o runs.Output) bool {
 	v := d.ledgerOf(n)
 	switch {
-	case v.HasLabel(d.label):
+	case v.HasLabel(d.label), slices.ContainsFunc(v.SameName, d.isOwnRun):
 		return true
 	case o.State == runs.Begun:
 		return d.own != nil && d.own.IsDecided() && d.isRepeatedIn(n)
@@ -67,6 +67,14 @@ func (d *decider) hasRun(n *plan.Node, o runs.Output) bool {
 	storesRun := d.label != "" || d.graph.OnlyNew()
 	canBeAsked := n.WritesFiles() || storesRun && !v.Lost
 	return o.State == runs.Published && (!canBeAsked || d.mayHaveForgotten(v))
+}
+
+// isOwnRun reports whether an entry of the run's name is of the same command, apart from spellings and ignored flags.
+func (d *decider) isOwnRun(e ledger.Entry) bool {
+	c := d.facts.Command
+	samePlaces := e.Sources == c.Sources && slices.Equal(e.Outputs, c.Outputs)
+	sameFlags := e.Flags != nil && len(c.Flags.ChangedSince(e.Flags)) == 0
+	return samePlaces && sameFlags && !d.spec.Finishes
 }
 
 // mayHaveForgotten reports whether an output may no longer know the run's commit. Only names are kept for good.

@@ -2,6 +2,7 @@ package decide
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"fletch/fault"
@@ -49,6 +50,8 @@ func (d *decider) identify() error {
 	case !d.Retries:
 	case d.keepsArguments():
 		d.Run = d.own.Identity
+	case d.own.PendingIn(d.sinks) && ignoresFlags(g): // afterwards, its entries show whether only these differ
+		return errUnfinished
 	case d.own.IsDecided():
 		return d.otherArguments()
 	default: // the user has corrected the arguments of a failed try
@@ -57,6 +60,10 @@ func (d *decider) identify() error {
 	}
 	d.label = d.Run.Label(g.Job)
 	return nil
+}
+
+func ignoresFlags(g *plan.Graph) bool {
+	return slices.Contains(slices.Collect(maps.Values(g.Flags)), plan.IgnoredFlag)
 }
 
 // keepsArguments reports whether the recorded run keeps its arguments: the command has the same ones, or only completes

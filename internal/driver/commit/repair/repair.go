@@ -104,7 +104,7 @@ func (t *Target) Refuse(why string, args ...any) error {
 // Loses returns the error of a repair that would remove rows which it can't compute again. With --adopt, it only warns.
 func (t *Target) Loses(why, remedy string) error {
 	if t.Graph.Adopt {
-		t.warn("--adopt gives up rows, which only a rebuild can bring back: %s", why)
+		t.warn("--adopt gives up the rows that the job can't compute again: %s", why)
 		return nil
 	}
 	return fault.Stopf("the %s would lose rows, so nothing has changed: %s: %s; or add --adopt, which gives up those rows",
