@@ -370,7 +370,8 @@ func (j *ingest) watch(before func() error) (plan.Found, error) {
 	must(j.t, err)
 	w.before = before
 	scope.Add(l, newfiles.Output{View: view})
-	g := &plan.Graph{Nodes: []plan.Node{{Kind: plan.Source, Source: &plan.Input{Patterns: []string{j.in}, OnlyNew: true}}}}
+	source := &plan.Input{Patterns: []string{j.in}, OnlyNew: true}
+	g := &plan.Graph{Nodes: []plan.Node{{Kind: plan.Source, Source: source}}}
 	files, err := jobinput.List(ctx, g, []plan.Stage{{}}, scope)
 	if err != nil {
 		return plan.Found{}, err

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"fletch/internal/base/files/ledger"
+	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/plan"
 )
 
@@ -36,6 +37,7 @@ func TestLacks(t *testing.T) {
 	monday, tuesday, wednesday := night("monday", 1), night("tuesday", 2), night("wednesday", 3)
 	load := ledger.Entry{Run: tuesday, Kind: ledger.Full, Agreed: true}
 	redo := ledger.Entry{Run: monday, Kind: ledger.Incremental, Repair: plan.Redo, Repaired: 5, Redoes: []string{"c1"}}
+	rebuild := ledger.Entry{Run: tuesday, Kind: ledger.Incremental, Repair: plan.Rebuild, Repaired: 2, Replaces: true}
 	advance := func(r ledger.Run, to string) ledger.Entry {
 		advances := []plan.Advance{{Source: "queue", To: to}}
 		return ledger.Entry{Run: r, Kind: ledger.Incremental, Advances: advances}
@@ -71,13 +73,11 @@ func TestLacks(t *testing.T) {
 			x.add(redo)
 			y.add(redo)
 		}, ""},
-		"a restore":   {func(_, y *output) { y.audit.Undone = []string{"c1"} }, "monday"},
-		"a removal":   {func(_, y *output) { y.value = nil }, "monday"},
-		"half a redo": {func(x, _ *output) { x.add(redo) }, "monday"},
-		"half a rebuild": {func(x, _ *output) {
-			x.add(ledger.Entry{Run: tuesday, Kind: ledger.Incremental, Repair: plan.Rebuild, Repaired: 2, Replaces: true})
-		}, "tuesday"},
-		"a load": {func(x, _ *output) { x.add(load) }, "tuesday"},
+		"a restore":      {func(_, y *output) { y.audit.Undone = []string{"c1"} }, "monday"},
+		"a removal":      {func(_, y *output) { y.value = nil }, "monday"},
+		"half a redo":    {func(x, _ *output) { x.add(redo) }, "monday"},
+		"half a rebuild": {func(x, _ *output) { x.add(rebuild) }, "tuesday"},
+		"a load":         {func(x, _ *output) { x.add(load) }, "tuesday"},
 		"a load of another command": {func(x, _ *output) {
 			x.add(ledger.Entry{Name: "tuesday", Submitted: 2, Outputs: []string{"x", "z"}, Kind: ledger.Full})
 		}, ""},
@@ -100,6 +100,22 @@ func TestLacks(t *testing.T) {
 				t.Errorf("the output lacks %q, want %q", got, test.want)
 			}
 		})
+	}
+}
+
+// Format 1 let a position pass the input of an abandoned run.
+func TestSkippedRunIsLacked(t *testing.T) {
+	monday := ledger.Entry{Run: night("monday", 1), Kind: ledger.Incremental}
+	x, y := newOutput(t), newOutput(t)
+	x.add(monday)
+	y.load()
+	y.value = withPosition(t, y.value, manifest.LedgerKey, `{"format":1,"jobs":{"job":{"skips":{"monday":1}}}}`)
+	if got := lacks(y, x); got != "monday" {
+		t.Errorf("the output lacks %q", got)
+	}
+	monday.Repair = plan.Redo
+	if y.add(monday); lacks(y, x) != "" {
+		t.Error("the output lacks the run after its redo")
 	}
 }
 

@@ -100,7 +100,7 @@ func TestFilesWithoutFlagsBelongToTheNextRun(t *testing.T) {
 	o.under("region=us").expectStop("other arguments", a)
 }
 
-func TestRestoreKeepsArguments(t *testing.T) {
+func TestRestoreBringsBackArguments(t *testing.T) {
 	o := newOutput(t)
 	o.under("v=1").consume(a)
 	o.under("v=2").expect("/in/a", reread, a)

@@ -1,6 +1,7 @@
 package ledger_test
 
 import (
+	"fmt"
 	"testing"
 
 	"fletch/internal/base/files/ledger"
@@ -27,7 +28,8 @@ func TestReplacedParts(t *testing.T) {
 			return inputs{w.write(ledger.Copy, "part-new", w.writeAs(redoFirst, "part-between"))}
 		}, rebuildAdvice},
 		"rebuilt": {func(w *output) inputs {
-			return inputs{w.writeAs(ledger.Entry{Kind: ledger.Incremental, Repair: plan.Rebuild, Replaces: true}, "part-new")}
+			rebuild := ledger.Entry{Kind: ledger.Incremental, Repair: plan.Rebuild, Replaces: true}
+			return inputs{w.writeAs(rebuild, "part-new")}
 		}, rebuildAdvice},
 		"replaced": {func(w *output) inputs {
 			return inputs{w.writeAs(ledger.Entry{Kind: ledger.Full, Replaces: true}, "part-new")}
@@ -38,7 +40,7 @@ func TestReplacedParts(t *testing.T) {
 		}, rebuildAdvice},
 	} {
 		for _, adopts := range []bool{false, true} {
-			t.Run(name, func(t *testing.T) {
+			t.Run(fmt.Sprint(name, "/adopts=", adopts), func(t *testing.T) {
 				w, r := newPipeline(t)
 				r.command.Name = "reader"
 				r.consume(w.writeAs(ledger.Entry{Name: "monday", Kind: ledger.Incremental}, "part-old"))
