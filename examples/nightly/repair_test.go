@@ -193,14 +193,8 @@ func TestRepairGuide(t *testing.T) {
 	// The restored table lacks two nights, and the repairs.
 	repaired := p.rows()
 	p.client("pg_restore", "--clean", dump)
-	for _, n := range []int{9, 10} {
+	for _, n := range append(badNights, 9, 10) {
 		p.stops(p.command(good, "RUN_ID="+night(11)), night(n))
-		p.redo(good, night(n), 0)
-	}
-	warning, err := p.command(good, "RUN_ID=idle").CombinedOutput()
-	p.must(err)
-	for _, n := range badNights {
-		p.contains(string(warning), night(n))
 		p.redo(good, night(n), 0)
 	}
 	p.hasRows(repaired)
