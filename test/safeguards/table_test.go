@@ -98,6 +98,30 @@ var table = []file{
 	{"internal/driver/commit/decide/outputs.go", []safeguard{
 		{"a retry after a later result", `|| «d.isOvertaken(n)»:`, "false", "local.TestRetryWithARecordOfItsOwn"},
 	}},
+	{"internal/driver/commit/decide/ledgers.go", []safeguard{
+		{"an output that lags", `case «len(lacks) > 0»:`, "false", "TestOutputLags"},
+		{"a load that a restore has undone", `case «len(undone) > 0»:`, "false", "TestChangesByOtherPrograms"},
+		{"a table that was recreated", `case «v.Recreated»:`, "false", "TestChangesByOtherPrograms"},
+		{"a position whose rows a load has overwritten", `case «refresh >= 0» &&`, "false", "TestRowsWithoutPosition"},
+		{"an upsert over a later run", `if «d.Retries» &&`, "false", "TestLateRetry"},
+		{"a second load of a table", `|| «len(d.facts.Reloaded) == 0» {`, "true", "TestNamedLoadOfATable"},
+	}},
+	{"internal/driver/commit/decide/ranges.go", []safeguard{
+		{"rows that were read under other arguments", `«v.Equivalence.Includes(v.Arguments)»`, "true",
+			"TestPositionOfOtherArguments"},
+	}},
+	{"internal/driver/commit/decide/files.go", []safeguard{
+		{"other input after half a commit", `case d.Partial && «changed != nil»:`, "false", "TestFilesOfRetry"},
+	}},
+	{"internal/driver/commit/repair/redo.go", []safeguard{
+		{"a redo with other arguments", `case «slices.ContainsFunc(t.Outputs, includes)»:`, "true", "TestRedo"},
+	}},
+	{"internal/driver/commit/repair/locate.go", []safeguard{
+		{"a repair whose input is gone", `case «len(gone) > 0»:`, "false", "TestRedo TestRebuild"},
+	}},
+	{"internal/driver/commit/repair/rebuild.go", []safeguard{
+		{"a rebuild over another job's rows", `«other != ""» {`, "false", "TestRebuild"},
+	}},
 	{"internal/driver/commit/runs/files.go", []safeguard{
 		{"new files for only some outputs", `if «partial» &&`, "false", "local.TestPatternChangesDuringACommit"},
 	}},
@@ -114,8 +138,23 @@ var table = []file{
 		{"a commit whose answer was lost", `case err != nil || «l.Manifest.Has(s.to.Update)»:`, "false", "local.TestOutageAtEachCall"},
 	}},
 	{"internal/base/files/newfiles/judge.go", []safeguard{
-		{"outputs that disagree about a file", `&& «lacking != nil»:`, "false", "local.TestAddedOutput"},
-		{"an input that was copied", `|| «relocated»:`, "false", "local.TestCopiedInput"},
+		{"outputs that disagree about a file", `&& «unread != nil» &&`, "false", "TestIncrementalRun"},
+		{"a named load of a consumed file", `&& «c.Loads» &&`, "false", "TestNamedLoad"},
+		{"a file that was consumed under other arguments", `case «e.Other != nil» &&`, "false", "TestIncrementalRun"},
+		{"a part that was compacted with unread ones", `case «e.Mixed»:`, "false", "TestIncrementalRun"},
+		{"a file that has changed", `case «e.Changed»:`, "false", "TestIncrementalRun"},
+		{"an input that was copied", `&& «e.Repeats != ""»:`, "false", "TestIncrementalRun"},
+	}},
+	{"internal/base/files/newfiles/outputs.go", []safeguard{
+		{"rows without a list of consumed files", `case «o.Unrecorded» &&`, "false", "TestIncrementalRun"},
+		{"rows of parts that were replaced", `if «len(c.Stale) == 0» {`, "true",
+			"internal/base/files/ledger.TestReplacedParts"},
+	}},
+	{"internal/base/files/ledger/originals.go", []safeguard{
+		{"a copy that looks like a move", `if «gone» &&`, "true", "TestMoves"},
+	}},
+	{"internal/base/files/ledger/commit.go", []safeguard{
+		{"a commit that acts on an outdated decision", `|| «p.conflictsWith(e)» {`, "false", "TestCommitAfterAnother"},
 	}},
 	{"shuffle/index.go", []safeguard{
 		{"a damaged index", `if «checksum(b) != f.crc» {`, "false", "TestEveryFlippedByteIsFound"},
