@@ -35,7 +35,8 @@ func at(sink int, job, key, position string) change {
 func marked(w *world) { w.Ledgers[0].Positions["fletch.mark /t"] = "m" }
 
 func loaded(w *world) {
-	w.Ledgers[0].Loads = []*ledger.Entry{{Number: 1, Kind: ledger.Full, Inputs: []ledger.Input{{Name: "/t", Version: "3 id"}}}}
+	inputs := []ledger.Input{{Name: "/t", Version: "3 id"}}
+	w.Ledgers[0].Loads = []*ledger.Entry{{Number: 1, Kind: ledger.Full, Inputs: inputs}}
 }
 
 func consumedFiles(job, dir string) change {
