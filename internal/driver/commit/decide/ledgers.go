@@ -22,46 +22,55 @@ func (d *decider) checkLedgers() error {
 		if err := cmp.Or(d.checkOrder(n, v), d.checkReloaded(n, v)); err != nil {
 			return err
 		}
-		cause, advice := d.disagreement(n, v)
-		switch {
-		case cause == "":
-			d.describeLedger(n, v)
-		case d.graph.Adopt:
-			d.warn("%s: --adopt accepts that", cause)
-		default:
-			d.stops = append(d.stops, fmt.Errorf("%s: %s", cause, advice))
+		d.checkRuns(n, v)
+		if Tracks(d.graph, n) {
+			d.checkPosition(n, v)
 		}
+		d.describeLedger(n, v)
 	}
 	return nil
 }
 
-// disagreement says why an output may lack rows that the job counts as written, and what the user can do.
-func (d *decider) disagreement(n *plan.Node, v *ledger.View) (cause, advice string) {
-	const adoptAdvice = "; or run the job once with --adopt, after which any missing rows stay missing"
-	path, lacks := n.Sink.Path, d.lacked(v)
-	undone := d.undoneLoads(v)
-	overwrites := func(e *ledger.Entry) bool { return e.Number > v.Since && e.Overwrites() && !e.Rewrites }
-	refresh := slices.IndexFunc(v.Loads, overwrites)
-	switch {
-	case len(lacks) > 0:
-		return fmt.Sprintf("%s lacks the rows of %s, which another output has", path, describeRuns(lacks)),
-			d.catchUp(lacks) + "; " + newfiles.AdoptLagAdvice
-	case len(undone) > 0:
-		return fmt.Sprintf("a restore of %s has undone %s", path, describeRuns(undone)), d.catchUp(undone) + adoptAdvice
-	case !Tracks(d.graph, n):
-		return "", ""
-	case v.Ahead:
-		return fmt.Sprintf("a restore of %s has removed rows whose inputs it has not recorded", path),
-			"undo the restore; or " + d.startOver() + adoptAdvice
-	case v.Recreated:
-		return fmt.Sprintf("%s was recreated since the last run, so its rows may be older than its position", path),
-			"restore its state from the same backup; or " + d.startOver() + adoptAdvice
-	case refresh >= 0 && v.Since > 0 && d.graph.OnlyNew():
-		return fmt.Sprintf("%v has overwritten rows of %s, which keeps the job's position", v.Loads[refresh].Run, path),
-			newfiles.RebuildAdvice + "; or, if it has the rows of all input that the two have read, run the job once " +
-				"with --adopt"
+// disagree stops the job because an output may lack rows that count as written, unless the user has accepted that.
+func (d *decider) disagree(cause, advice string) {
+	if d.graph.Adopt {
+		d.warn("%s: --adopt accepts that", cause)
+	} else {
+		d.stops = append(d.stops, fmt.Errorf("%s: %s", cause, advice))
 	}
-	return "", ""
+}
+
+const adoptAdvice = "; or run the job once with --adopt, after which any missing rows stay missing"
+
+// checkRuns looks for runs that an output lacks.
+func (d *decider) checkRuns(n *plan.Node, v *ledger.View) {
+	if lacks := d.lacked(v); len(lacks) > 0 {
+		d.disagree(fmt.Sprintf("%s lacks the rows of %s, which another output has", n.Sink.Path, describeRuns(lacks)),
+			d.catchUp(lacks)+"; "+newfiles.AdoptLagAdvice)
+	} else if undone := d.undoneLoads(v); len(undone) > 0 {
+		d.disagree(fmt.Sprintf("a restore of %s has undone %s", n.Sink.Path, describeRuns(undone)),
+			d.catchUp(undone)+adoptAdvice)
+	}
+}
+
+// checkPosition looks for changes that may have left an output's rows older than its position.
+func (d *decider) checkPosition(n *plan.Node, v *ledger.View) {
+	path := n.Sink.Path
+	if v.Ahead {
+		d.disagree(fmt.Sprintf("a restore of %s has removed rows whose inputs it has not recorded", path),
+			"undo the restore; or "+d.startOver()+adoptAdvice)
+	}
+	if v.Recreated {
+		d.disagree(fmt.Sprintf("%s was recreated since the last run, so its rows may be older than its position", path),
+			"restore its state from the same backup; or "+d.startOver()+adoptAdvice)
+	}
+	overwrites := func(e *ledger.Entry) bool { return e.Number > v.Since && e.Overwrites() && !e.Rewrites }
+	hasPosition := v.Since > 0 && d.graph.OnlyNew()
+	if i := slices.IndexFunc(v.Loads, overwrites); i >= 0 && hasPosition {
+		d.disagree(fmt.Sprintf("%v has overwritten rows of %s, which keeps the job's position", v.Loads[i].Run, path),
+			newfiles.RebuildAdvice+"; or, if it has the rows of all input that the two have read, run the job once "+
+				"with --adopt")
+	}
 }
 
 // lacked returns what an output lacks, apart from the run whose commit the job completes.
@@ -156,6 +165,7 @@ func (d *decider) hasPosition(v *ledger.View, source string) bool {
 // describeLedger tells the user what other programs have done to an output.
 func (d *decider) describeLedger(n *plan.Node, v *ledger.View) {
 	switch {
+	case v.Ahead || len(v.Lacks) > 0: // the stop has said it
 	case len(v.Restored) > 0 && d.graph.OnlyNew():
 		d.warn("a restore of %s has undone %s: the job reads the input again whose rows are missing",
 			n.Sink.Path, describeRuns(v.Restored))
