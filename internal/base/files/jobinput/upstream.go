@@ -99,8 +99,12 @@ func (t *trackedFiles) findStale(ctx context.Context) error {
 func (t *trackedFiles) markUpstreams(ctx context.Context, seen bool) error {
 	for _, dir := range slices.Sorted(maps.Keys(t.upstream)) {
 		t.Seen = append(t.Seen, ledger.FollowsMark(dir))
-		for i := 0; seen && i < len(t.positions); i++ {
-			marks, err := t.positions[i].SeenMarks(ctx, t.upstream[dir])
+		for _, p := range t.positions {
+			if !seen {
+				t.Seen = append(t.Seen, p.UnseenMark(dir))
+				continue
+			}
+			marks, err := p.SeenMarks(ctx, t.upstream[dir])
 			if err != nil {
 				return err
 			}

@@ -59,6 +59,12 @@ func (p *Position) SeenMarks(ctx context.Context, upstream *Ledger) (marks []con
 	return marks, err
 }
 
+// UnseenMark voids those marks, so that the next run compares the ledgers. A redo needs it: it may read parts of later
+// entries than the marked one, and leaves the stale rows of other runs.
+func (p *Position) UnseenMark(dir string) consumed.Entry {
+	return p.seenMark("seen number", dir).With(0)
+}
+
 // onlyGrew reports whether an output has kept all rows that the position may have read there.
 func (p *Position) onlyGrew(ctx context.Context, upstream *Ledger) (bool, error) {
 	marks := []consumed.Entry{
