@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"path"
 	"slices"
 
 	"fletch/fault"
@@ -39,7 +40,33 @@ func (c *chooser) chooseLoaded() error {
 			}
 		}
 	}
+	return c.checkRenamed(located)
+}
+
+// checkRenamed stops the redo of a load if it lists the input of another run under a new name. own has the names of
+// the run's own files.
+func (c *chooser) checkRenamed(own map[string]bool) error {
+	for _, o := range c.Outputs {
+		for _, r := range c.readings[o].All {
+			if !o.Appends() || r.Use != ledger.Consumed || r.Size == 0 || !c.isOther(o, r) {
+				continue
+			}
+			if moved := c.findMoved(r); len(moved) > 0 && !own[moved[0]] && !c.loaded[moved[0]] {
+				return c.wouldDouble(o, r, moved[0])
+			}
+			isBeside := func(in ledger.Input) bool { return path.Dir(in.Name) == path.Dir(r.Name) }
+			if c.hasSuccessor(r) && slices.ContainsFunc(c.Tracked, isBeside) {
+				return c.Refuse("run %s has read %s, which was compacted into its input", r.Entry.ID(), r.Name)
+			}
+		}
+	}
 	return nil
+}
+
+// wouldDouble returns the stop for listed input whose rows an output has from another reading.
+func (c *chooser) wouldDouble(o *Output, r *ledger.Reading, input string) error {
+	return fault.Stopf("run %s has read %s too, so the redo may double its rows in %v: %s; otherwise give the "+
+		"job only the input of run %s", r.Entry.ID(), input, o, newfiles.RereadingAdvice, c.Command.Name)
 }
 
 // isReplacedPart reports whether a job that replaces all its outputs has read an earlier result of another job.
@@ -56,8 +83,7 @@ func (c *chooser) isReplacedPart(r *ledger.Reading) bool {
 func (c *chooser) checkUnloaded(o *Output, in ledger.Input, known bool) error {
 	for _, r := range c.readings[o].ByName[in.Name] {
 		if r.IsRead() && c.isOther(o, r) {
-			return fault.Stopf("run %s has read %s too, so the redo may double its rows in %v: %s; otherwise give the "+
-				"job only the input of run %s", r.Entry.ID(), in.Name, o, newfiles.RereadingAdvice, c.Command.Name)
+			return c.wouldDouble(o, r, in.Name)
 		}
 	}
 	return c.checkUnread(o, []ledger.Input{in}, known)
