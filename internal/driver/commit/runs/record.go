@@ -104,7 +104,7 @@ func (r Record) load(ctx context.Context) (c content, text []byte, err error) {
 		return c, nil, fault.Permanentf("the record %v %w: build the job with a later release of Fletch: %w",
 			r, ErrDamaged, err)
 	} else if err != nil {
-		return c, nil, fault.Permanentf("the record %s in %s %w, so the job can't tell what its unfinished runs have "+
+		return c, nil, fault.Stopf("the record %s in %s %w, so the job can't tell what its unfinished runs have "+
 			"published: give them up with fletch runs abandon, without --id: %w",
 			r.key(), r.Store, ErrDamaged, err)
 	}
