@@ -357,10 +357,11 @@ func TestFileThatIsBeingUploaded(t *testing.T) {
 	dir, out, whole := t.TempDir(), t.TempDir()+"/out", gzipStored("a\nb\n")
 	write(t, dir+"/a.gz", whole[:gzipStoredHead+3])
 	finish := sync.OnceFunc(func() { write(t, dir+"/a.gz", whole) })
+	config := local.Config{MaxFailedRecords: 1}
 	onlyNew := func() (report.Job, error) {
 		job := engine.NewJob("new")
 		textio.WriteWith(textWords(job, dir, input.OnlyNewFiles()), out, sink.Append())
-		return local.Run(t.Context(), job, local.Config{MaxFailedRecords: 1})
+		return local.Run(t.Context(), job, config)
 	}
 	if done, err := onlyNew(); err != nil || !strings.Contains(fmt.Sprint(done.Warnings), "count as consumed") {
 		t.Errorf("warnings %q, error %v", done.Warnings, err)
@@ -372,6 +373,10 @@ func TestFileThatIsBeingUploaded(t *testing.T) {
 		t.Error("the completed file goes unnoticed")
 	}
 	os.Rename(dir+"/a.gz", dir+"/b.gz")
+	if _, err := onlyNew(); !fault.IsStop(err) || !strings.Contains(err.Error(), "once with --reread") {
+		t.Errorf("it begins with a consumed file, but the error is %v", err)
+	}
+	config.Reread = true
 	if _, err := onlyNew(); err != nil || !slices.Equal(readLines(t, out), []string{"a", "b"}) {
 		t.Errorf("%q, error %v", readLines(t, out), err)
 	}

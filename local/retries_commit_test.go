@@ -73,7 +73,7 @@ func TestLostStagingIsComputedAgain(t *testing.T) {
 	if err := os.Rename(p.in+"/b", p.in+"/.b"); err != nil {
 		t.Fatal(err)
 	}
-	p.run(local.Config{}, "files have changed or are gone since an earlier run published some of its outputs")
+	p.stop(local.Config{}, "/b changed or vanished since an earlier run published some of its outputs")
 	if err := os.Rename(p.in+"/.b", p.in+"/b"); err != nil {
 		t.Fatal(err)
 	}
@@ -107,7 +107,8 @@ func TestOnlyItsOwnCommandComputesARunAgain(t *testing.T) {
 	clear(p.tables["table"].staged)
 	p.run(named(tuesday), "run "+monday+", of ", "tuesday")
 	p.run(named(monday), "", "monday")
-	p.run(named(tuesday), "", "tuesday")
+	p.stop(named(tuesday), "under other arguments", "tuesday")
+	p.run(local.Config{RunID: tuesday, Adopt: true}, "", "tuesday")
 	p.expect("a b")
 	p.expectTidy()
 }
@@ -152,21 +153,23 @@ func TestOutputsChangeWithTheCode(t *testing.T) {
 	p.run(named(monday), "")
 	p.add("c")
 	p.outputs = []string{"lake", "table"}
-	p.run(named(monday), "but not table, and has no record")
+	p.stop(named(monday), "--redo")
 	p.expect("a b", "")
+	p.run(local.Config{RunID: monday, Redo: true}, "")
+	p.expect("a b")
 }
 
 func TestRetryWithoutTheRecord(t *testing.T) {
 	p, config := newPipeline(t, true, "lake", "table"), local.Config{RunID: monday, Checkpoints: t.TempDir()}
 	p.halfCommit(config, "table")
-	p.run(named(monday), "if an earlier try had another --checkpoints")
+	p.stop(named(monday), "if an earlier try had another --checkpoints")
 	p.run(config, "")
 	p.expect("a b")
 }
 
 // TestRetryWithAnAbsolutePath stands for a try on a cluster after one in a process.
 func TestRetryWithAnAbsolutePath(t *testing.T) {
-	p := newPipeline(t, false, "lake")
+	p := newPipeline(t, true, "lake")
 	in := p.in
 	t.Chdir(filepath.Dir(in))
 	p.in, p.each = filepath.Base(in), withBug
@@ -181,14 +184,14 @@ func TestPatternChangesDuringACommit(t *testing.T) {
 	p := newPipeline(t, true, "lake", "table")
 	p.halfCommit(named(monday), "table")
 	p.tables["table"].refuse(errBug)
-	p.run(named(monday), "fix the input and add --recompute")
+	p.run(named(monday), "fix the input and add --redo")
 	p.tables["table"].refuse(nil)
 	clear(p.tables["table"].staged)
 	p.run(named(monday), "it computes the lost records again")
 	p.add("c")
 	in := p.in
 	p.in = in + "/[ac]"
-	p.run(named(monday), "files have changed or are gone")
+	p.stop(named(monday), "/b changed or vanished")
 	p.in = in + "/*"
 	p.run(named(monday), "")
 	p.expect("a b")
@@ -209,23 +212,24 @@ func TestRefusedRecordsAreComputedAgain(t *testing.T) {
 
 // TestRepairedFile follows the advice of a refusal, whether or not another output has the file's records by then.
 func TestRepairedFile(t *testing.T) {
-	for _, c := range []struct{ outputs, want []string }{
-		{[]string{"table"}, []string{"a c repaired"}},
-		{[]string{"lake", "table"}, []string{"a b c", "a c repaired"}},
-	} {
+	for _, outputs := range [][]string{{"table"}, {"lake", "table"}} {
 		for _, names := range [][2]string{{"", ""}, {monday, tuesday}} {
-			p := newPipeline(t, true, c.outputs...)
+			p := newPipeline(t, true, outputs...)
 			p.halfCommit(named(names[0]), "table")
-			if err := os.WriteFile(p.in+"/b", []byte("repaired\n"), 0o600); err != nil {
-				t.Fatal(err)
+			write(t, p.in+"/b", "repaired\n")
+			config := local.Config{RunID: names[0], Recompute: true}
+			if len(outputs) > 1 {
+				id := p.runs("").Runs[0].RunID
+				p.stop(config, "--id "+id+" --redo")
+				config = local.Config{RunID: id, Redo: true}
 			}
-			p.run(local.Config{RunID: names[0], Recompute: true}, "")
+			p.run(config, "")
 			p.add("c")
 			p.run(named(names[1]), "")
-			p.expect(c.want...)
+			p.expect("a c repaired")
 			p.expectTidy()
 			p.add("b")
-			p.run(local.Config{}, "has changed since")
+			p.stop(local.Config{}, "has changed since")
 		}
 	}
 }
@@ -245,6 +249,7 @@ func TestOneDestinationUnderTwoNames(t *testing.T) {
 func TestTwoDestinationsUnderOneName(t *testing.T) {
 	p, east, west := newPipeline(t, false, "lake", "table"), newDatabase(), newDatabase()
 	east.address, west.address = "east", "west"
+	p.rereads = true
 	p.tables["table"] = east
 	p.halfCommit(named(monday), "table", "east")
 	p.add("c")
@@ -389,6 +394,7 @@ func TestAddressOfAPublishedTableChanges(t *testing.T) {
 
 func TestRetryOfARunThatAnotherCommandHasCompleted(t *testing.T) {
 	p := newPipeline(t, false, "lake", "table")
+	p.rereads = true
 	p.halfCommit(local.Config{}, "table", "monday")
 	p.add("c")
 	p.run(named(tuesday), "", "tuesday")

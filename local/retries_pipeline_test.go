@@ -17,6 +17,7 @@ import (
 
 	"fletch/connector"
 	"fletch/engine"
+	"fletch/fault"
 	"fletch/format/sink"
 	option "fletch/format/source"
 	"fletch/format/textio"
@@ -111,6 +112,7 @@ type pipeline struct {
 	t       *testing.T
 	dir, in string
 	onlyNew bool
+	rereads bool // it declares engine.AllowRereading
 	outputs []string
 	tables  map[string]*database
 	each    func(job *engine.Job, line string) (string, error) // may be nil
@@ -139,6 +141,9 @@ func (p *pipeline) declare([]string) (*engine.Job, error) {
 	if p.onlyNew {
 		job = engine.NewJob("pipeline")
 		lines = textio.ReadWith(job, p.in, option.OnlyNewFiles())
+	}
+	if p.rereads {
+		engine.AllowRereading(lines)
 	}
 	if job.Submitted(); p.each != nil {
 		each := p.each
@@ -182,6 +187,14 @@ func (p *pipeline) run(config local.Config, want string, args ...string) {
 	p.t.Helper()
 	if err := p.try(config, args...); (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
 		p.t.Fatalf("the error is %v, want %q", err, want)
+	}
+}
+
+// stop expects a stop with a text.
+func (p *pipeline) stop(config local.Config, want string, args ...string) {
+	p.t.Helper()
+	if err := p.try(config, args...); !fault.IsStop(err) || !strings.Contains(err.Error(), want) {
+		p.t.Fatalf("the error is %v, want a stop with %q", err, want)
 	}
 }
 

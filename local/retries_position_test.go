@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
 
@@ -41,7 +40,7 @@ func TestCopiedInput(t *testing.T) {
 		was := p.in
 		p.in = t.TempDir()
 		p.add("a", "b", "c")
-		p.run(local.Config{}, "has the content of "+was)
+		p.stop(local.Config{}, "begins with the content of "+was)
 		p.run(local.Config{Adopt: true}, "")
 		p.add("d")
 		p.run(local.Config{}, "")
@@ -93,17 +92,6 @@ func TestLimitOfARetryWithAnotherPattern(t *testing.T) {
 	p.expect("a")
 }
 
-func TestAddedOutput(t *testing.T) {
-	p := newPipeline(t, true, "lake")
-	p.run(local.Config{}, "")
-	p.add("c")
-	p.outputs = []string{"lake", "table"}
-	p.run(local.Config{}, "has been consumed by "+p.dir+"/lake, but not by table")
-	p.run(local.Config{Adopt: true}, "")
-	p.run(local.Config{}, "")
-	p.expect("a b c", "c")
-}
-
 func TestRebuildDoesNotSupersedeAnIncrementalRun(t *testing.T) {
 	p := newPipeline(t, true, "lake")
 	p.each = withBug
@@ -114,41 +102,32 @@ func TestRebuildDoesNotSupersedeAnIncrementalRun(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.each = nil
-	p.run(named(monday), "was part of the full load")
+	p.stop(named(monday), "was part of the full load")
 	p.run(local.Config{RunID: monday, Adopt: true}, "")
 	p.expect("a b")
 }
 
 func TestFileChangesAfterAFullLoad(t *testing.T) {
-	p := newPipeline(t, false, "table")
+	p := newPipeline(t, false, "lake")
 	p.run(named(monday), "")
 	if err := os.WriteFile(p.in+"/b", []byte("b\nmore\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	p.onlyNew = true
-	p.run(named(tuesday), "and has changed since: --adopt would lose the changes")
+	p.stop(named(tuesday), "--id "+monday+" --redo")
+	p.run(local.Config{RunID: monday, Redo: true}, "")
+	p.run(named(tuesday), "")
+	p.expect("a b more")
 }
 
 func TestRunIsRepeatedForARemovedOutput(t *testing.T) {
 	p := newPipeline(t, true, "lake", "table")
-	p.run(named(monday), "", "both")
+	p.run(named(monday), "")
 	p.tables["table"] = newDatabase()
-	p.run(named(monday), "with only these outputs: table", "both")
-	p.outputs = []string{"table"}
-	p.run(named(monday), "", "one")
-	p.outputs = []string{"lake", "table"}
-	p.run(named(monday), "", "both")
+	p.stop(named(monday), "--redo")
+	p.run(local.Config{RunID: monday, Redo: true}, "")
+	p.run(named(monday), "")
 	p.expect("a b")
-}
-
-func TestArgumentsShareAPosition(t *testing.T) {
-	p := newPipeline(t, true, "lake")
-	for i, region := range []string{"eu", "eu", "us"} {
-		p.run(named(strconv.Itoa(i)), "", region)
-		if warned := strings.Contains(p.log.String(), "other arguments"); warned != (region == "us") {
-			t.Errorf("run %d has logged %s", i, &p.log)
-		}
-	}
 }
 
 // TestTwoKindsOfDoubt follows the advice for files that need different flags.
@@ -163,7 +142,7 @@ func TestTwoKindsOfDoubt(t *testing.T) {
 	}
 	past := time.Unix(1, 0)
 	check(os.Rename("a", "done"), os.Chtimes("done", past, past), os.WriteFile("b", []byte("new\n"), 0o600))
-	p.run(local.Config{}, "move some files away for that run")
+	p.stop(local.Config{}, "move some files away for that run")
 	check(os.Rename("b", ".b"))
 	p.run(local.Config{Adopt: true}, "")
 	check(os.Rename(".b", "b"))

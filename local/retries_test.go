@@ -25,7 +25,7 @@ func TestRunWithAName(t *testing.T) {
 		p.add("c")
 		broken = nil
 		p.run(named(monday), "")
-		p.expect("a b")
+		p.expect("a b c")
 		if len(times) != 1 || !strings.Contains(p.log.String(), "this job resumes run "+monday+", whose data is from") {
 			t.Errorf("the run had the times %v, and has logged %s", times, &p.log)
 		}
@@ -33,16 +33,19 @@ func TestRunWithAName(t *testing.T) {
 
 		p.in += "/gone"
 		p.run(named(monday), "")
-		p.run(named(monday), "had other arguments", "--other")
+		p.stop(named(monday), "had other arguments", "--other")
 		p.in = filepath.Dir(p.in)
+		p.stop(named(tuesday), "engine.AllowRereading")
+		p.rereads = true
 		p.run(named(tuesday), "")
-		p.expect("a a b b c")
+		p.expect("a a b b c c")
 		p.expectTidy()
 	}
 }
 
 func TestNameIsScopedByOutputs(t *testing.T) {
 	p := newPipeline(t, false, "lake", "first")
+	p.rereads = true
 	p.run(named(monday), "", "first")
 	p.outputs[1] = "second"
 	p.run(named(monday), "", "second")
@@ -52,6 +55,7 @@ func TestNameIsScopedByOutputs(t *testing.T) {
 func TestRetryKeepsTheLaterResult(t *testing.T) {
 	for _, first := range []string{"", errBug.Error()} {
 		p := newPipeline(t, false, "latest", "lake")
+		p.rereads = true
 		if first != "" {
 			p.each = withBug
 		}
@@ -76,6 +80,7 @@ func TestRetryWithARecordOfItsOwn(t *testing.T) {
 		func(p *pipeline) { p.halfCommit(named(monday), "table", "monday") },
 	} {
 		p := newPipeline(t, false, "monday", "table", "latest")
+		p.rereads = true
 		in := p.in
 		fail(p)
 		p.in, p.outputs[0], p.each = in, "tuesday", func(_ *engine.Job, line string) (string, error) { return line + "2", nil }
@@ -129,6 +134,7 @@ func TestSharedRecordWithOtherOutputs(t *testing.T) {
 
 func TestRetryOfOriginalFilesThatHaveChanged(t *testing.T) {
 	p := newPipeline(t, false, "lake")
+	p.rereads = true
 	p.each = withBug
 	p.run(named(monday), errBug.Error())
 	p.run(named(tuesday), errBug.Error())

@@ -99,7 +99,7 @@ func TestRunsFollowARun(t *testing.T) {
 	p.halfCommit(named("tue"), "table")
 	_, err := local.Abandon(t.Context(), p.job(), named("tue"), nil)
 	p.must(err)
-	p.expectRuns(succeeded, "tue abandoned: published=1 missing")
+	p.expectRuns(succeeded, "tue partial: published=1 missing")
 }
 
 func TestRunsAfterRepairs(t *testing.T) {
@@ -130,7 +130,7 @@ func TestRunsAfterARedoWithoutAnOutput(t *testing.T) {
 	p := newPipeline(t, true, "lake", "omitted")
 	p.run(named("mon"), "")
 	p.outputs = p.outputs[:1]
-	p.run(local.Config{RunID: "mon", Redo: true}, "", "--only-lake")
+	p.run(local.Config{RunID: "mon", Redo: true, Adopt: true}, "", "--only-lake")
 	p.outputs = p.outputs[:2]
 	p.expectRuns("mon partial: published=2 outdated=2")
 	if o := p.runs("mon").Runs[0].Outputs[1]; o.State != report.OutputOutdated {
@@ -163,6 +163,7 @@ func TestRunsOfOtherJobs(t *testing.T) {
 
 func TestRunsOfFullLoads(t *testing.T) {
 	p := newPipeline(t, false, "latest", "lake")
+	p.rereads = true
 	p.run(named("mon"), "")
 	p.run(named("tue"), "")
 	p.expectRuns("mon succeeded: replaced published=2", "tue succeeded: published=2 published=2")
@@ -182,20 +183,20 @@ func TestRunsOfFullLoads(t *testing.T) {
 	p = newPipeline(t, false, "lake", "table")
 	p.halfCommit(local.Config{}, "table")
 	id := p.runs("").Runs[0].RunID
-	p.expectRuns(id + " unfinished: published refused=2")
+	p.expectRuns(id + " unfinished: published=2 refused=2")
 	_, err := local.Abandon(t.Context(), p.job(), named(id), nil)
 	p.must(err)
-	p.expectRuns(id + " abandoned: unknown missing")
+	p.expectRuns(id + " partial: published=2 missing")
 
 	p = newPipeline(t, false, "lake", "table")
 	p.halfCommit(named("mon"), "table")
 	_, err = local.Abandon(t.Context(), p.job(), named("mon"), nil)
 	p.must(err)
-	p.expectRuns("mon abandoned: published=2 missing")
+	p.expectRuns("mon partial: published=2 missing")
 }
 
 func TestRunsOfAConnector(t *testing.T) {
-	s, out := &repairScript{queue: []string{"a"}}, t.TempDir()+"/out"
+	s, out := &script{queue: []string{"a"}}, t.TempDir()+"/out"
 	job := engine.NewJob("queue")
 	textio.WriteWith(s.readQueue(job), out, sink.Append())
 	if _, err := local.Run(t.Context(), job, named("mon")); err != nil {
