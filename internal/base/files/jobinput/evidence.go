@@ -142,7 +142,7 @@ func (*trackedFiles) IsGone(was ledger.Input) (bool, error) {
 func (t *trackedFiles) findRepeated(ctx context.Context) error {
 	inputs := t.inputs()
 	for i, f := range t.Files {
-		isUnsampled := func(o newfiles.Output) bool { return o.Unsampled.Has(f.Input) }
+		isUnsampled := func(o newfiles.Output) bool { return o.Unsampled.Has(f.Name) }
 		isIndexed := f.Evidence[0].Consumed && !slices.ContainsFunc(t.Outputs, isUnsampled)
 		if f.MayRepeat || isIndexed || f.Evidence[0].Changed {
 			inputs[i].Fingerprint = ledger.Fingerprint{}

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
@@ -68,12 +69,17 @@ func (l *Ledger) Begin(ctx context.Context, loc plan.Location, original Store) (
 	}
 	switch {
 	case c.isCopy:
-		c.ledger, err = Open(loc.CopyOf, consumed.Output{Manifest: c.Manifest}, original)
-		return c, err
+		if c.ledger, err = Open(loc.CopyOf, consumed.Output{Manifest: c.Manifest}, original); err != nil {
+			return nil, err
+		}
+		return c, cmp.Or(c.ledger.recallNames(ctx, &c.Manifest.State), c.ledger.findShortFiles(ctx))
 	case c.proposal == nil:
 		return c, nil
 	}
 	if err := l.admit(ctx, c.proposal, loc.Mode == plan.Append); err != nil {
+		return nil, err
+	}
+	if err := l.findShortFiles(ctx); err != nil {
 		return nil, err
 	}
 	c.Run = plan.RunCommit{Job: c.proposal.Job}
@@ -164,7 +170,8 @@ func (c *Commit) noteIndex() {
 		return
 	}
 	h := &c.ledger.head
-	h.Index, h.Unanchored = c.proposal.Commit, h.Unanchored && c.Index.Extends
+	h.Index = c.proposal.Commit
+	h.noteOldFiles(&c.proposal.Entry, c.Index)
 	isGivenUp := !c.Index.Extends && c.ledger.Manifest.Consumed != nil
 	if isGivenUp && c.proposal.Repair != plan.Rebuild {
 		h.Lost = h.Number + 1
@@ -269,7 +276,7 @@ func (l *Ledger) add(e Entry, accepts []consumed.Salt) {
 		j.Restored = 0
 	}
 	j.Equivalent = withClass(j.Equivalent, accepts)
-	j.closeSkips(&e)
+	j.noteSkips(&e)
 	h.Jobs[e.Job] = j
 	if e.Kind == Full {
 		h.Loaded = e.Number

@@ -166,7 +166,7 @@ func (p *Position) matchContents(ctx context.Context, files []Input, evidence []
 	}
 	all, err := beginnings(ctx, files, source, func(i int) (levels []int) {
 		for level, a := range anchored[i] {
-			if a.Found() || p.ledger.head.Unanchored {
+			if a.Found() && !p.ledger.head.Unanchored {
 				levels = append(levels, level)
 			}
 		}
@@ -175,17 +175,33 @@ func (p *Position) matchContents(ctx context.Context, files []Input, evidence []
 	if err != nil {
 		return nil, err
 	}
+	if p.ledger.head.Unanchored {
+		shorter, err := p.matchUnanchored(ctx, files, source)
+		if err != nil {
+			return nil, err
+		}
+		for i := range all {
+			all[i] = append(shorter[i], all[i]...)
+		}
+	}
 	for i, f := range files {
 		if f.storedHead != "" {
 			all[i] = append(all[i], prefix{f.length, f.storedHead})
 		}
-		marks[i] = nil
+	}
+	return p.findContents(all)
+}
+
+// findContents returns those prefixes of each file that the index has.
+func (p *Position) findContents(all [][]prefix) ([][]prefix, error) {
+	marks := make([][]consumed.Entry, len(all))
+	for i := range all {
 		for _, beginning := range all[i] {
 			marks[i] = append(marks[i], contentMark(beginning.head))
 		}
 	}
 	answers, err := p.findEach(marks)
-	matches := make([][]prefix, len(files))
+	matches := make([][]prefix, len(all))
 	for i := range answers {
 		for k, a := range answers[i] {
 			if a.Found() {

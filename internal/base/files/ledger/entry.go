@@ -42,6 +42,8 @@ type Entry struct {
 	Ranges []plan.Advance `json:"ranges,omitempty"`
 	// Revisions has exec.TableListing.Applied of a redo.
 	Revisions []string `json:"revisions,omitempty"`
+	// Skips is that of the job's summary. Only entries of format 1 have it.
+	Skips map[string]int64 `json:"skips,omitempty"`
 	// Unlisted says that the inputs are missing, because there were too many.
 	Unlisted bool `json:"unlisted,omitempty"`
 

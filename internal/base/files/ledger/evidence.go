@@ -77,6 +77,9 @@ func (p *Position) readHistory(ctx context.Context) error {
 // explain returns the evidence about a file whose name the index has with another version or salt.
 func (p *Position) explain(a consumed.Query, readings []*Reading) Evidence {
 	if arguments, known := p.arguments[a.Salt()]; known {
+		if a.Salt() == 0 {
+			arguments = oldArguments(readings)
+		}
 		e := p.consumedUnder(arguments)
 		e.Same = true
 		return e

@@ -28,6 +28,7 @@ type Ledger struct {
 	store    Store
 	contents plan.Contents
 	lostPage string // the latest that has turned out to be lost, if any
+	isOld    bool   // the stored head has an earlier format
 	// forgetsNames says that only the entries may have the names of old runs: see recallNames.
 	forgetsNames bool
 	index        *consumed.List // see openIndex
@@ -46,11 +47,15 @@ type head struct {
 	Ahead int64 `json:"ahead,omitempty"`
 	// Recreated is the first number after another table took the output's place.
 	Recreated int64 `json:"recreated,omitempty"`
-	// Index is the commit that has written the index. Unanchored says that this has contents without an anchor.
-	Index      string `json:"index,omitempty"`
-	Unanchored bool   `json:"unanchored,omitempty"`
+	// Index is the commit that has written the index.
+	Index string `json:"index,omitempty"`
+	// Upgraded says that the index has files of format 1. Unanchored says that some of these may be short.
+	Upgraded   bool `json:"upgraded,omitempty"`
+	Unanchored bool `json:"unanchored,omitempty"`
 	// Unrecorded says that a directory has rows of jobs, whose inputs neither the index nor an entry has.
 	Unrecorded bool `json:"unrecorded,omitempty"`
+	// Appended is the first number after a job has added rows to a directory with an index, but no entry.
+	Appended int64 `json:"appended,omitempty"`
 	// IndexRows is the length of that index. Unnamed counts its files that no entry names.
 	IndexRows int64 `json:"index_rows,omitempty"`
 	Unnamed   int64 `json:"unnamed,omitempty"`

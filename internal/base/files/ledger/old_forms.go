@@ -26,8 +26,14 @@ func (l *Ledger) upgrade() {
 	if h.Format == format {
 		return
 	}
-	h.Unanchored = m.Consumed != nil && h.Number > 0
+	l.isOld = true
+	h.Upgraded = m.Consumed != nil && h.Number > 0
+	h.Unanchored = h.Upgraded
 	h.Unrecorded = m.Consumed == nil && m.Rows > 0 && (h.Loaded == 0 || h.Rows != m.Rows)
+	isUnentered := m.Rows > h.Rows && !slices.Contains(m.Commits, m.Job) // the latest commit
+	if isUnentered && m.Consumed != nil && m.Consumed.Job != m.Job {
+		h.Appended = h.Number + 1
+	}
 	l.forgetsNames = m.HasOldRuns()
 	h.Format = format
 }
@@ -48,11 +54,98 @@ func (l *Ledger) recallNames(ctx context.Context, s *manifest.State) error {
 	return err
 }
 
-// closeSkips removes the gaps that an entry has filled, or that the user has accepted.
-func (j *job) closeSkips(e *Entry) {
-	if e.Agreed && e.Kind == Incremental {
+// hasShortFiles reports whether the head of an input covers all of it, so that a longer file may begin with it.
+func (e *Entry) hasShortFiles() bool {
+	return slices.ContainsFunc(e.Inputs, func(in Input) bool { return in.Head != "" && in.Tail == "" })
+}
+
+// findShortFiles spares later runs the comparison at all lengths if no file of format 1 is short. It reads all pages,
+// but only in the commit that upgrades the head.
+func (l *Ledger) findShortFiles(ctx context.Context) error {
+	if !l.isOld || !l.head.Unanchored {
+		return nil
+	}
+	found := false
+	err := l.eachStored(ctx, 0, func(e *Entry) bool {
+		found = e.hasShortFiles()
+		return !found
+	})
+	l.head.Unanchored = found || l.lostPage != ""
+	return err
+}
+
+// noteOldFiles accounts for an entry that changes the index. If version 1.10 has staged it, the change lacks the marks
+// of the contents, which that version adds in the commit.
+func (h *head) noteOldFiles(e *Entry, change *consumed.Change) {
+	if !change.Extends {
+		h.Upgraded, h.Unanchored = false, false
+	}
+	if e.Kind != Incremental || e.Tracked {
+		return
+	}
+	h.Upgraded = true
+	h.Unanchored = h.Unanchored || e.hasShortFiles()
+	for _, in := range e.Inputs {
+		if in.Use != Loaded && in.Head != "" {
+			change.Entries = append(change.Entries, contentMark(in.Head))
+		}
+	}
+}
+
+// unanchoredBatch is how many files matchUnanchored compares at once. Each has up to headBytes prefixes.
+const unanchoredBatch = 32
+
+// matchUnanchored returns the proper prefixes of each file that the index has, whatever their length is.
+func (p *Position) matchUnanchored(ctx context.Context, files []Input, source Files) ([][]prefix, error) {
+	matches := make([][]prefix, len(files))
+	var sampled []int
+	for i, f := range files {
+		if f.Head != "" {
+			sampled = append(sampled, i)
+		}
+	}
+	for batch := range slices.Chunk(sampled, unanchoredBatch) {
+		all := make([][]prefix, len(batch))
+		err := source.EachText(ctx, batch, func(i int, text []byte) {
+			levels := make([]int, len(files[i].anchors))
+			for level := range levels {
+				levels[level] = level
+			}
+			all[slices.Index(batch, i)] = prefixesOf(text, levels)
+		})
+		if err != nil {
+			return nil, err
+		}
+		found, err := p.findContents(all)
+		if err != nil {
+			return nil, err
+		}
+		for k, i := range batch {
+			matches[i] = found[k]
+		}
+	}
+	return matches, nil
+}
+
+// oldArguments returns those of the run that has read a file with the salt zero, as far as its entry shows.
+func oldArguments(readings []*Reading) (a Arguments) {
+	for _, r := range readings {
+		if r.Entry.Kind == Incremental && r.Entry.Flags == nil {
+			a = r.Entry.Arguments()
+		}
+	}
+	return a
+}
+
+// noteSkips takes over the gaps of an entry that version 1.10 has staged. It removes those that an entry has filled, or
+// that the user has accepted.
+func (j *job) noteSkips(e *Entry) {
+	switch {
+	case e.Kind == Incremental && !e.Tracked:
+		j.Skips = e.Skips
+	case e.Kind == Incremental && e.Agreed:
 		j.Skips = nil
-	} else if e.Repair == plan.Redo {
+	case e.Repair == plan.Redo:
 		j.Skips = maps.Clone(j.Skips)
 		delete(j.Skips, e.ID())
 	}
@@ -64,8 +157,8 @@ type Unsampled struct {
 	sampled map[string]bool // by name
 }
 
-// Has reports whether a consumed file is among them.
-func (u Unsampled) Has(in Input) bool { return u.Count > 0 && !u.sampled[in.Name] }
+// Has reports whether the consumed file with a name is among them.
+func (u Unsampled) Has(name string) bool { return u.Count > 0 && !u.sampled[name] }
 
 // Unsampled reads all pages, but only until the job's first tracked commit, which takes the missing fingerprints.
 func (p *Position) Unsampled(ctx context.Context) (u Unsampled, _ error) {
@@ -86,7 +179,8 @@ func (p *Position) Unsampled(ctx context.Context) (u Unsampled, _ error) {
 		}
 		hasHead := func(in Input) bool {
 			isTransparent := uncompressed(in.Name) == strings.TrimSuffix(in.Name, ".gz")
-			return in.Size == 0 || in.Head != "" && (isTransparent || r.Entry.Tracked)
+			isEmpty := in.Size == 0 || in.Use == Consumed && in.Head == "" // perhaps after decompression
+			return isEmpty || in.Head != "" && (isTransparent || r.Entry.Tracked)
 		}
 		if !slices.ContainsFunc(r.Names, hasHead) {
 			u.Count++

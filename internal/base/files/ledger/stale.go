@@ -78,7 +78,7 @@ func (p *Position) onlyGrew(ctx context.Context, upstream *Ledger) (bool, error)
 	}
 	follows, number, identity := answers[0].Found(), int64(answers[1].Value), answers[2].Value
 	// If the job has not seen this directory, it may still know the output under another name.
-	continues := !follows && p.ledger.head.Jobs[p.run.Job].Checked > 0 && !p.ledger.head.Unanchored
+	continues := !follows && p.ledger.head.Jobs[p.run.Job].Checked > 0 && !p.ledger.head.Upgraded
 	removes := false
 	err = upstream.eachStored(ctx, max(number-1, 0), func(e *Entry) bool {
 		if e.Number == number {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -34,11 +35,15 @@ type View struct {
 	Undone   map[string]bool
 	// Lacks has the runs that the job's other outputs have, and this one should have: see Ledger.Lacks.
 	Lacks []*Entry
+	// Skips has the IDs of abandoned runs whose rows it lacks, although the job's position has passed their input.
+	Skips []string
 
 	// Lost says that the job's position and runs were lost. Ahead says that a restore has undone unknown commits.
 	Lost, Ahead bool
 	// Unrecorded says that the output has rows of jobs, whose inputs neither a position nor an entry names.
 	Unrecorded bool
+	// Appended says that such rows were added since the job's latest tracked run.
+	Appended bool
 	// Truncated says that a table has lost all its rows, and Foreign that it has only rows of other programs.
 	Truncated, Foreign bool
 	// Recreated says that another table has taken its place.
@@ -66,9 +71,11 @@ func (l *Ledger) View(ctx context.Context, r Run, s Scope) (*View, error) {
 		Equivalence: l.equivalence(r, r.Job),
 		Submitted:   j.Submitted,
 		Undone:      h.Undone,
+		Skips:       slices.Sorted(maps.Keys(j.Skips)),
 		Lost:        h.Lost > j.since(),
 		Ahead:       h.Ahead > j.since(),
 		Unrecorded:  l.Occupied || h.Unrecorded && !l.knows(r.Job) || l.hasLoadWithoutEntry(r),
+		Appended:    h.Appended > j.since(),
 		Truncated:   l.contents == plan.NoRecords && (h.Rows > 0 || h.Number == 0 && len(m.Commits) > 0),
 		Recreated:   h.Recreated > j.since() && l.knows(r.Job),
 		Foreign:     l.contents == plan.SomeRecords && h.Rows == 0 && len(m.Roots) == 0,

@@ -180,7 +180,7 @@ func (c *chooser) act(i int, f finding) bool {
 // skip records a consumed file only if the position lacks its name or its fingerprint.
 func (c *chooser) skip(i int, f finding) {
 	file := &c.Files[i]
-	isUnsampled := func(o Output) bool { return o.Unsampled.Has(file.Input) }
+	isUnsampled := func(o Output) bool { return o.Unsampled.Has(file.Name) }
 	switch {
 	case slices.ContainsFunc(file.Evidence, func(e ledger.Evidence) bool { return !e.Same }):
 		c.record(i, ledger.Moved, f.was)

@@ -42,6 +42,8 @@ func (c *chooser) whyUnknown(output int) string {
 		return "it has lost its list of consumed files"
 	case o.Unrecorded && !o.Upserts:
 		return "it has rows but no list of consumed files"
+	case o.Appended:
+		return "a job has added rows to it without recording its input"
 	}
 	if o.Unsampled.Count == 0 && len(o.Unconsumed) == 0 {
 		return ""
@@ -49,7 +51,8 @@ func (c *chooser) whyUnknown(output int) string {
 	missing, listed := o.Unsampled.Count, map[string]bool{}
 	for _, f := range c.Files {
 		listed[f.Name] = true
-		if f.Evidence[output].Same && o.Unsampled.Has(f.Input) {
+		e := f.Evidence[output]
+		if e.Same && o.Unsampled.Has(f.Name) || e.Was != "" && o.Unsampled.Has(e.Was) {
 			missing--
 		}
 	}
