@@ -51,6 +51,16 @@ func (c command) fail(t *testing.T, text string) {
 	}
 }
 
+// stop wants the job to stop, with each of some texts.
+func (c command) stop(t *testing.T, texts ...string) {
+	t.Helper()
+	printed, code := c.with("FLETCH_JSON=1").execute(t)
+	lacks := func(text string) bool { return !strings.Contains(printed, text) }
+	if code != 1 || lacks(`"stopped": true`) || slices.ContainsFunc(texts, lacks) {
+		t.Fatalf("%v ends with %d, want a stop with the texts %q:\n%s", c, code, texts, printed)
+	}
+}
+
 // die wants the job to be killed.
 func (c command) die(t *testing.T) {
 	t.Helper()

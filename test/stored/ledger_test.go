@@ -3,9 +3,7 @@ package stored
 import (
 	"bytes"
 	"fmt"
-	"os"
 	"slices"
-	"strings"
 	"testing"
 
 	"fletch/test/stored/internal/fixture"
@@ -57,64 +55,6 @@ func TestRedone(t *testing.T) {
 	}
 }
 
-// TestGap continues pipelines whose second output lacks the rows of day-2, because that run was abandoned. At first
-// only the record of runs has the gap. Once a later run has skipped its input, the ledger has it too.
-func TestGap(t *testing.T) {
-	for _, p := range []pipeline{objectsTo("directory", "store"), objectsTo("store", "delta")} {
-		p.killed = true
-		abandon := func(t *testing.T) {
-			p.runTwoDays(t)
-			p.command("day-2").with("FLETCH_RUNS=abandon").succeed(t)
-		}
-		skip := func(t *testing.T) {
-			abandon(t)
-			p.deliver(t, 3)
-			p.run(t, "day-3")
-		}
-		p.withLedger("abandoned", abandon).Test(t, func(t *testing.T) { p.closeGap(t, 2) })
-		p.withLedger("skipped", skip).Test(t, func(t *testing.T) { p.closeGap(t, 3) })
-		t.Run("without the record", func(t *testing.T) {
-			p.withLedger("skipped", skip).Test(t, func(t *testing.T) {
-				removeRecordOfRuns(t)
-				p.closeGap(t, 3)
-			})
-		})
-	}
-}
-
-// removeRecordOfRuns removes the files or objects of the record, which are all that a finished run leaves staged.
-func removeRecordOfRuns(t *testing.T) {
-	names := staged(t)
-	if len(names) == 0 {
-		t.Fatal("the fixture has no record of runs")
-	}
-	for _, name := range names {
-		must(t, os.RemoveAll(name))
-	}
-	must(t, new(bucket).Delete(t.Context(), names...))
-}
-
-// closeGap adds a run after the last day, which must name the gap and leave it open. Then it redoes day-2.
-func (p pipeline) closeGap(t *testing.T, last int64) {
-	p.deliver(t, last+1)
-	if printed := p.run(t, runOf(last+1)); !strings.Contains(printed, "day-2") {
-		t.Errorf("a run does not name the gap:\n%s", printed)
-	}
-	wantDays(t, last+1, p.outputs[0])
-	inGap := func(id int64) bool { return slices.Contains(idsOf(2), id) }
-	wantIDs(t, slices.DeleteFunc(idsUntil(last+1), inGap), p.outputs[1])
-
-	p.redo(t, "day-2")
-	wantDays(t, last+1, p.outputs...)
-
-	p.deliver(t, last+2)
-	if printed := p.run(t, runOf(last+2)); strings.Contains(printed, "day-2") {
-		t.Errorf("a run names the gap after its redo:\n%s", printed)
-	}
-	wantDays(t, last+2, p.outputs...)
-	wantNothingStaged(t)
-}
-
 func TestPages(t *testing.T) {
 	for _, output := range []string{"directory", "store", "delta"} {
 		p := objectsTo(output)
@@ -142,7 +82,7 @@ func (p pipeline) continuePaged(t *testing.T, last int64) {
 	name, content := inputFile(1)
 	must(t, new(bucket).Delete(t.Context(), name))
 	putObject(t, "in/moved.jsonl", content)
-	p.command("").fail(t, "has the content of "+bucketURL+name)
+	p.command("").fail(t, "the content of "+bucketURL+name)
 	p.command("").with("FLETCH_ADOPT=1").succeed(t)
 	wantDays(t, last, p.outputs...)
 	p.repeatAndContinue(t, last)

@@ -26,6 +26,8 @@ func TestConsumedFilesOf18(t *testing.T) {
 			if p.source == "files" {
 				relocate(t)
 			}
+			p.run(t, "") // records the contents of the consumed files
+			wantDays(t, 2, p.outputs...)
 			p.wantNoCommit(t, func() { p.run(t, "") })
 			for i, runID := range []string{"", "monday", "tuesday"} {
 				day := int64(3 + i)

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"fletch/engine"
 	"fletch/format/jsonio"
@@ -42,11 +43,7 @@ func TestRenamedFilesAfter19(t *testing.T) {
 	t.Run("moved", func(t *testing.T) {
 		filesToDirectory.withoutLedger().Test(t, func(t *testing.T) {
 			relocate(t)
-			must(t, os.Mkdir("in/done", 0o700))
-			for _, day := range []int64{1, 2} {
-				name, _ := inputFile(day)
-				must(t, os.Rename(name, "in/done/"+filepath.Base(name)))
-			}
+			archive(t, 1, 2)
 			filesToDirectory.adopt(t, 2)
 		})
 	})
@@ -68,20 +65,24 @@ func TestRenamedFilesAfter19(t *testing.T) {
 func (p pipeline) adoptGzipped(t *testing.T) {
 	for _, day := range []int64{1, 2} {
 		name, content := inputFile(day)
-		var compressed bytes.Buffer
-		w := gzip.NewWriter(&compressed)
-		_, err := w.Write(content)
-		must(t, err)
-		must(t, w.Close())
-		putObject(t, name+".gz", compressed.Bytes())
+		putObject(t, name+".gz", gzipped(t, content))
 		must(t, new(bucket).Delete(t.Context(), name))
 	}
 	p.adopt(t, 2)
 }
 
+func gzipped(t *testing.T, content []byte) []byte {
+	var compressed bytes.Buffer
+	w := gzip.NewWriter(&compressed)
+	_, err := w.Write(content)
+	must(t, err)
+	must(t, w.Close())
+	return compressed.Bytes()
+}
+
 // adopt wants the job to stop, follows its advice, and continues after the last day.
 func (p pipeline) adopt(t *testing.T, last int64) {
-	p.wantNoCommit(t, func() { p.command("").fail(t, "--adopt") })
+	p.wantStop(t, p.command(""), "--adopt")
 	p.command("").with("FLETCH_ADOPT=1").succeed(t)
 	p.deliver(t, last+1)
 	p.run(t, "")
@@ -89,20 +90,66 @@ func (p pipeline) adopt(t *testing.T, last int64) {
 	wantNothingStaged(t)
 }
 
-// TestDailyDirectoriesAfter19 reads a file with the name of a consumed one from a new directory each day.
+// TestMovedAfterUpgradeFrom19 moves consumed files after a run has recorded their contents.
+func TestMovedAfterUpgradeFrom19(t *testing.T) {
+	p := filesToDirectory
+	p.withoutLedger().Test(t, func(t *testing.T) {
+		relocate(t)
+		p.run(t, "")
+		archive(t, 1, 2)
+		p.repeatAndContinue(t, 2)
+	})
+}
+
+// archive moves the files of some days to a directory within the input.
+func archive(t *testing.T, days ...int64) {
+	must(t, os.Mkdir("in/done", 0o700))
+	for _, day := range days {
+		name, _ := inputFile(day)
+		must(t, os.Rename(name, "in/done/"+filepath.Base(name)))
+	}
+}
+
+// TestDeletedFilesAfter19 stops once, because a new file may be a consumed one under another name.
+func TestDeletedFilesAfter19(t *testing.T) {
+	p := objectsTo("directory")
+	p.withoutLedger().Test(t, func(t *testing.T) {
+		name, _ := inputFile(1)
+		must(t, new(bucket).Delete(t.Context(), name))
+		p.deliver(t, 3)
+		p.rereadOnce(t, p.command("day-3"), "without recording their content")
+		wantDays(t, 3, p.outputs...)
+		p.repeatAndContinue(t, 3)
+	})
+}
+
+// rereadOnce wants a command to stop for a reason, and follows the advice for files whose rows are new.
+func (p pipeline) rereadOnce(t *testing.T, c command, reason string) {
+	t.Helper()
+	p.wantStop(t, c, reason, "--reread")
+	c.with("FLETCH_REREAD=1").succeed(t)
+}
+
+// deliverDirectory puts a day's file into a directory of its own. It returns the command that reads this, with
+// inputVariable or loadVariable.
+func (p pipeline) deliverDirectory(t *testing.T, day int64, variable string) command {
+	dir := directoryOf(day)
+	_, content := inputFile(day)
+	putObject(t, dir+"/orders.jsonl", content)
+	return p.command(dir).with(variable + "=" + bucketURL + dir)
+}
+
+func directoryOf(day int64) string { return modificationTime(day).Format(time.DateOnly) }
+
+// TestDailyDirectoriesAfter19 reads a file with the name of a consumed one from a new directory each day. It stops
+// once, because the first of these may be a copy of a consumed one.
 func TestDailyDirectoriesAfter19(t *testing.T) {
 	p := objectsTo("directory")
-	runDay := func(t *testing.T, day int64) {
-		dir := modificationTime(day).Format("2006-01-02")
-		_, content := inputFile(day)
-		putObject(t, dir+"/orders.jsonl", content)
-		p.command(dir).with(inputVariable + "=" + bucketURL + dir).succeed(t)
-		wantDays(t, day, p.outputs...)
-	}
-	write := func(t *testing.T) { runDay(t, 1) }
+	write := func(t *testing.T) { p.deliverDirectory(t, 1, inputVariable).succeed(t) }
 	fixture.Fixture{Name: "daily-directories", Only: "1.9", Write: write}.Test(t, func(t *testing.T) {
-		runDay(t, 2)
-		runDay(t, 3)
+		p.rereadOnce(t, p.deliverDirectory(t, 2, inputVariable), "without recording their content")
+		p.deliverDirectory(t, 3, inputVariable).succeed(t)
+		wantDays(t, 3, p.outputs...)
 	})
 }
 

@@ -131,8 +131,11 @@ func fileContent(name string) func(*testing.T) string {
 	}
 }
 
-// inputVariable names a directory whose new files a job reads in place of its source.
-const inputVariable = "STORED_INPUT"
+// These variables name a directory that a job reads in place of its source: only the new files, or all.
+const (
+	inputVariable = "STORED_INPUT"
+	loadVariable  = "STORED_LOAD"
+)
 
 // declareCopy makes a job that copies the rows of a source to outputs. The arguments are their names.
 func declareCopy(name string) func(args []string) (*engine.Job, error) {
@@ -141,6 +144,9 @@ func declareCopy(name string) func(args []string) (*engine.Job, error) {
 		read := sources[args[0]].read
 		if dir := os.Getenv(inputVariable); dir != "" {
 			read = newFiles(dir)
+		}
+		if dir := os.Getenv(loadVariable); dir != "" {
+			read = fileOutput(dir, nil).read
 		}
 		rows := read(job)
 		for _, name := range args[1:] {
@@ -211,6 +217,12 @@ func (p pipeline) wantNoCommit(t *testing.T, action func()) {
 	if after := versions(); !slices.Equal(before, after) {
 		t.Fatalf("the outputs have changed from\n%s\nto\n%s", before, after)
 	}
+}
+
+// wantStop checks that a command stops with each of some texts, and commits nothing.
+func (p pipeline) wantStop(t *testing.T, c command, texts ...string) {
+	t.Helper()
+	p.wantNoCommit(t, func() { c.stop(t, texts...) })
 }
 
 // wantDays checks that outputs have the rows of the days from 1 to last, each exactly once.

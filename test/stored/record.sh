@@ -18,6 +18,8 @@ cd "$(dirname "$0")"
 # predates succeeds if the release is older than the given one.
 predates() { ! printf '%s\n' "$1" "$version" | sort --check=quiet --version-sort; }
 
+move_object='s#"fletch/internal/base/files/object"#"fletch/storage/object"#' # where it is up to 1.10
+
 sources=$(mktemp -d)
 trap 'rm -rf "$sources"' EXIT
 git -C ../.. archive "$commit" | tar -x -C "$sources" --exclude=test/stored
@@ -28,7 +30,7 @@ if predates 1.8; then
 	cp "testdata/$version/record/main.go" "$tests"
 	sed 's/^package stored/package main/' order_test.go >"$tests/order.go"
 	if ! predates 1.7; then
-		sed 's/^package stored/package main/; /object.Limits/d' bucket_test.go >"$tests/bucket.go"
+		sed -e 's/^package stored/package main/; /object.Limits/d' -e "$move_object" bucket_test.go >"$tests/bucket.go"
 	fi
 	go build -C "$tests" -o record .
 	for name in formats formats-killed; do
@@ -56,7 +58,7 @@ if predates 1.9; then
 	sed -i -e '/"fletch\/format\/source"/d' -e 's/sourceopt\./jsonio./' "$tests/pipeline_test.go"
 fi
 if predates 1.11; then
-	find "$tests" -name '*.go' -exec sed -i -E -e 's#"fletch/internal/(base|driver)/#"fletch/internal/#' \
+	find "$tests" -name '*.go' -exec sed -i -E -e "$move_object" -e 's#"fletch/internal/(base|driver)/#"fletch/internal/#' \
 		-e 's#"fletch/internal/diag/faulttest"#"fletch/fault/faulttest"#' {} +
 fi
 rm "$tests/masters/earlier_test.go" # it records nothing
