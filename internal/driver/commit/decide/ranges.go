@@ -230,6 +230,7 @@ func (d *decider) whyLoaded(n *plan.Node, s Source, known bool) (why, upTo strin
 	if known || slices.ContainsFunc(d.having(Compute), hasPosition) {
 		return "", ""
 	}
+	isOwnLoad := func(e *ledger.Entry) bool { return e.Job == d.graph.Job && e.Rows > 0 && len(e.Inputs) > 0 }
 	switch dir := d.formerFiles(v, s); {
 	case v.Lost:
 		why = "lost its state"
@@ -239,6 +240,8 @@ func (d *decider) whyLoaded(n *plan.Node, s Source, known bool) (why, upTo strin
 		return "", ""
 	case dir != "":
 		why = "consumed the files in " + dir
+	case n.Appends() && slices.ContainsFunc(v.Loads, isOwnLoad): // its input may have become the table
+		why = "records of a full load"
 	default:
 		return "", ""
 	}
