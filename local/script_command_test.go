@@ -120,6 +120,10 @@ func (c command) read(job *engine.Job) engine.Dataset[string] {
 	switch {
 	case c.places[0] == "queue":
 		return c.readQueue(job)
+	case c.places[0] == "table" && c.has("all"):
+		return wordsIn(delta.Read[wordRow](job, in))
+	case c.places[0] == "table":
+		return wordsIn(delta.Read[wordRow](job, in, delta.OnlyNewRows()))
 	case c.has("all"):
 		return textio.Read(job, in)
 	case c.has("csv"):

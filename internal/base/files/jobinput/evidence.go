@@ -14,18 +14,36 @@ import (
 )
 
 // examine gathers the evidence about the files. A run that takes only a step of a backlog opens only the files of that
-// step, unless some of these may not be new, or the user answers a stop.
+// step, unless some of these may not be new, or the user answers a stop. A job that is new to an output opens all,
+// because it is only then compared with the contents that other jobs have consumed.
 func (t *trackedFiles) examine(ctx context.Context) error {
-	limit, deferred := t.scope.Limit, false
+	limit := t.scope.Limit
 	isRestored := slices.ContainsFunc(t.Outputs, func(o newfiles.Output) bool { return len(o.Restored) > 0 })
-	needsAll := isRestored || t.scope.Adopt || t.scope.Reread || t.needsConsumed()
+	mayBeRenamed := slices.ContainsFunc(t.positions, func(p *ledger.Position) bool { return p.IsNew && p.Index.Len() > 0 })
+	needsAll := isRestored || mayBeRenamed || t.scope.Adopt || t.scope.Reread || t.needsConsumed()
 	for i := range t.Files {
 		f := &t.Files[i]
 		f.Deferred = !limit.Takes(f.Size) && !f.Original && !needsAll
-		deferred = deferred || f.Deferred
 	}
-	if err := t.gather(ctx); err != nil || !deferred || !slices.ContainsFunc(t.Files, newfiles.File.HasEvidence) {
+	if err := t.gather(ctx); err != nil || !slices.ContainsFunc(t.Files, newfiles.File.HasEvidence) {
 		return err
+	}
+	return t.examineDeferred(ctx)
+}
+
+// ExamineDeferred gathers the evidence about the files that a limit leaves to later runs.
+func (l *Listing) ExamineDeferred(ctx context.Context) error {
+	t := &l.tracked
+	if err := t.examineDeferred(ctx); err != nil || len(t.sources) == 0 {
+		return err
+	}
+	t.Stale, t.Seen = nil, nil
+	return t.findStale(ctx)
+}
+
+func (t *trackedFiles) examineDeferred(ctx context.Context) error {
+	if !slices.ContainsFunc(t.Files, func(f newfiles.File) bool { return f.Deferred }) {
+		return nil
 	}
 	for i := range t.Files {
 		t.Files[i].Deferred = false

@@ -137,11 +137,7 @@ type chooser struct {
 func Choose(facts Facts, request Request) (Result, error) {
 	c := &chooser{Facts: facts, Request: request, Recorded: map[int]ledger.Input{}, Waiting: map[int]bool{}}
 	c.undone = undoneFilesOf(c.Outputs)
-	unknown := c.checkEvidence()
-	ofOutputs := Stop(unknown, c.checkStale(), c.checkRestored())
-	if unknown != nil { // it covers all files
-		return Result{}, ofOutputs
-	}
+	ofOutputs := Stop(c.checkEvidence(), c.checkStale(), c.checkRestored())
 	var doubts []finding
 	for i := range c.Files {
 		if f := c.judge(&c.Files[i]); !c.act(i, f) && f.doubt != stale {

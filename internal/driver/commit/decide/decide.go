@@ -109,6 +109,8 @@ type Decision struct {
 	Target *repair.Target
 	Choice repair.Choice
 
+	// Stops wait for the listing, because a flag would also apply to what that finds.
+	Stops           []error
 	Warnings, Notes []string
 }
 
@@ -128,15 +130,15 @@ func Decide(facts Facts) (Decision, error) {
 	}
 	for _, rule := range rules {
 		err := rule()
-		if err != nil && len(d.stops) > 0 {
-			err = newfiles.Stop(append(d.stops, err)...)
+		if err != nil && len(d.Stops) > 0 {
+			err = newfiles.Stop(append(d.Stops, err)...)
 		}
 		if err != nil {
 			return d.Decision, d.withWayOut(err)
 		}
 	}
-	if len(d.stops) > 0 && facts.Listing != nil {
-		return d.Decision, d.withWayOut(newfiles.Stop(d.stops...))
+	if len(d.Stops) > 0 && facts.Listing != nil {
+		return d.Decision, d.withWayOut(newfiles.Stop(d.Stops...))
 	}
 	return d.Decision, nil
 }
@@ -151,8 +153,6 @@ type decider struct {
 	Decision
 	own   *runs.Run // nil in the first try
 	label string    // of the run
-	// stops wait for the listing, because --adopt would also apply to the doubtful files.
-	stops []error
 }
 
 func (d *decider) having(a Action) []*plan.Node { return d.Sinks(d.graph, a) }

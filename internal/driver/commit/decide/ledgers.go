@@ -1,7 +1,6 @@
 package decide
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -19,8 +18,11 @@ func (d *decider) checkLedgers() error {
 		if v == nil || n.Replaces() {
 			continue
 		}
-		if err := cmp.Or(d.checkOrder(n, v), d.checkReloaded(n, v)); err != nil {
+		if err := d.checkOrder(n, v); err != nil {
 			return err
+		}
+		if err := d.checkReloaded(n, v); err != nil {
+			d.Stops = append(d.Stops, err)
 		}
 		d.checkRuns(n, v)
 		if Tracks(d.graph, n) {
@@ -36,7 +38,7 @@ func (d *decider) disagree(cause, advice string) {
 	if d.graph.Adopt {
 		d.warn("%s: --adopt accepts that", cause)
 	} else {
-		d.stops = append(d.stops, fmt.Errorf("%s: %s", cause, advice))
+		d.Stops = append(d.Stops, fmt.Errorf("%s: %s", cause, advice))
 	}
 }
 

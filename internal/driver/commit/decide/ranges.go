@@ -104,7 +104,7 @@ func (d *decider) checkArguments(n *plan.Node, s Source, at string) {
 		d.Accepted = append(d.Accepted, v.Arguments)
 	default:
 		why, advice := newfiles.OtherArguments(v.Arguments, d.facts.Command)
-		d.stops = append(d.stops, fmt.Errorf("%v: %s was read %s: %s", s.Node, s.Name, why, advice))
+		d.Stops = append(d.Stops, fmt.Errorf("%v: %s was read %s: %s", s.Node, s.Name, why, advice))
 	}
 }
 

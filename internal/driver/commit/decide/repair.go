@@ -162,9 +162,7 @@ func (d *decider) chooseRepairRanges() error {
 	for _, n := range d.having(Compute) {
 		if former := d.formerNames(n); d.spec.Rebuild && len(former) > 0 {
 			why := n.Sink.Path + " has rows of " + former[0] + ", which the job no longer reads"
-			if err := d.Target.Loses(why, repair.NewOutputs); err != nil {
-				return err
-			}
+			d.Target.Loses(why, repair.NewOutputs)
 		}
 	}
 	return d.Target.CheckSources(d.facts.Declared)

@@ -82,10 +82,14 @@ func (t *Target) Choose(l Listing) (Choice, error) {
 	} else if t.Graph.OnlyNew() {
 		choose = c.chooseConsumed
 	}
-	if err := choose(); err != nil {
-		return Choice{}, err
+	err := choose()
+	if err == nil {
+		err = c.checkGone()
 	}
-	if err := c.checkGone(); err != nil {
+	if len(t.stops) > 0 {
+		err = newfiles.Stop(append(t.stops, err)...)
+	}
+	if err != nil {
 		return Choice{}, err
 	}
 	if len(c.Recorded) > 0 {

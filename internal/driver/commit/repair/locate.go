@@ -111,7 +111,7 @@ func (c *chooser) covers(u *ledger.Upstream, part string, entries ...*ledger.Ent
 	return listsAll || listsNeighbour || slices.ContainsFunc(c.Roots, isAbove)
 }
 
-// checkGone returns an error if the repair lacks some of its inputs.
+// checkGone stops the repair if it lacks some of its inputs.
 func (c *chooser) checkGone() error {
 	var gone, taken []string
 	for _, r := range c.gone {
@@ -127,10 +127,10 @@ func (c *chooser) checkGone() error {
 	switch {
 	case len(gone) > 0:
 		why := "an input is gone, or the job's arguments no longer lead to it (" + some(append(gone, taken...)) + ")"
-		return c.Loses(why, "put it back")
+		c.Loses(why, "put it back")
 	case len(taken) > 0:
 		why := "an input is gone, because a later run has read another version of it (" + some(taken) + ")"
-		return c.Loses(why, NewOutputs)
+		c.Loses(why, NewOutputs)
 	}
 	return nil
 }

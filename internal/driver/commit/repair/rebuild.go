@@ -17,15 +17,11 @@ func (t *Target) findAll() error {
 			return err
 		}
 		if other := t.otherWriter(o); other != "" {
-			if err := t.Loses(fmt.Sprintf("%v also has rows of job %s", o, other), NewOutputs); err != nil {
-				return err
-			}
+			t.Loses(fmt.Sprintf("%v also has rows of job %s", o, other), NewOutputs)
 		}
 		if t.hasUnknownInputs(o) {
 			why := fmt.Sprintf("%v has rows whose inputs are unknown, and the job makes only those of the present input", o)
-			if err := t.Loses(why, NewOutputs); err != nil {
-				return err
-			}
+			t.Loses(why, NewOutputs)
 		}
 		t.note("the rebuild replaces all rows of %v, from %s",
 			o, units.Plural(len(o.History.Present()), "recorded run"))
@@ -93,9 +89,7 @@ func (c *chooser) chooseAll() error {
 			why := fmt.Sprintf("the job does not find %s that %v has consumed without recording names "+
 				"(nothing is lost if these were only moved, compacted or rebuilt)",
 				units.Plural(int(missing), "file"), o)
-			if err := c.Loses(why, "put all input back"); err != nil {
-				return err
-			}
+			c.Loses(why, "put all input back")
 		}
 	}
 	for _, in := range c.Tracked {

@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"fmt"
 	"slices"
 
 	"fletch/fault"
@@ -129,23 +130,23 @@ func (t *Target) checkOrigins() error {
 		t.warn("run %s also had an output that this job lacks: unless that has only moved, it keeps the old rows",
 			t.Command.Name)
 	}
-	return t.checkArguments()
+	t.checkArguments()
+	return nil
 }
 
 // checkArguments stops a redo whose arguments may select other rows than those of its run.
-func (t *Target) checkArguments() error {
+func (t *Target) checkArguments() {
 	earlier := t.origins[0].Arguments()
 	includes := func(o *Output) bool { return o.View.Equivalence.Includes(earlier) }
 	switch {
 	case slices.ContainsFunc(t.Outputs, includes):
-		return nil
 	case t.Graph.Adopt:
 		t.warn("run %s had other arguments: the redo uses the present ones", t.Command.Name)
-		return nil
+	default:
+		why, _ := newfiles.OtherArguments(earlier, t.Command)
+		t.stops = append(t.stops, fmt.Errorf("run %s has written its rows %s: give the job those of that run; or add "+
+			"--adopt, which replaces the rows with what the present ones select", t.Command.Name, why))
 	}
-	why, _ := newfiles.OtherArguments(earlier, t.Command)
-	return fault.Stopf("run %s has written its rows %s: give the job those of that run; or add --adopt, which "+
-		"replaces the rows with what the present ones select", t.Command.Name, why)
 }
 
 // spare leaves an output alone if the job replaces it each time, and a later run has done so.

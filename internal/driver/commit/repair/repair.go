@@ -47,6 +47,8 @@ type Target struct {
 
 	// origins has the entries that say what a redone run has read: those of all outputs, or else one that is undone.
 	origins []*ledger.Entry
+	// stops wait for the listing, because --adopt answers them all, and also gives up the inputs that are gone.
+	stops []error
 }
 
 // Find returns the target of a repair.
@@ -101,14 +103,14 @@ func (t *Target) Refuse(why string, args ...any) error {
 	return Refusal(t.Graph, fmt.Errorf(why, args...))
 }
 
-// Loses returns the error of a repair that would remove rows which it can't compute again. With --adopt, it only warns.
-func (t *Target) Loses(why, remedy string) error {
+// Loses makes Choose stop a repair that would remove rows which it can't compute again. With --adopt, it only warns.
+func (t *Target) Loses(why, remedy string) {
 	if t.Graph.Adopt {
 		t.warn("--adopt gives up the rows that the job can't compute again: %s", why)
-		return nil
+		return
 	}
-	return fault.Stopf("the %s would lose rows, so nothing has changed: %s: %s; or add --adopt, which gives up those rows",
-		t.Graph.Repair(), why, remedy)
+	const text = "the %s would lose rows, so nothing has changed: %s: %s; or add --adopt, which gives up those rows"
+	t.stops = append(t.stops, fmt.Errorf(text, t.Graph.Repair(), why, remedy))
 }
 
 // NewOutputs is the remedy that keeps the present outputs as they are.

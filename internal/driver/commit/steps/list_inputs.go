@@ -101,6 +101,9 @@ func (l *lister) advanceToEnd(ctx context.Context, source *plan.Node) (at string
 // inputs lists the sources, decides what the job reads of them, and records that in the graph.
 func (l *lister) inputs(ctx context.Context) (map[int][]plan.Split, *plan.Progress, error) {
 	tables, err := l.listRanges(ctx)
+	if fault.IsStop(err) && len(l.decision.Stops) > 0 {
+		err = newfiles.Stop(append(l.decision.Stops, err)...)
+	}
 	if err != nil {
 		return nil, nil, err
 	}
@@ -116,7 +119,7 @@ func (l *lister) inputs(ctx context.Context) (map[int][]plan.Split, *plan.Progre
 		l.facts.Listing.Originals = runs.FilesOf(l.graph, originals, files.Positions())
 		l.facts.Listing.Late = files.Late()
 	}
-	if l.decision, err = decide.Decide(l.facts); err != nil {
+	if err := l.decideFiles(ctx, files); err != nil {
 		return nil, nil, err
 	}
 	if l.decision.Pinned != nil {
@@ -129,6 +132,20 @@ func (l *lister) inputs(ctx context.Context) (map[int][]plan.Split, *plan.Progre
 	}
 	progress, err := l.progress(ctx, files.Positions(), splits)
 	return splits, progress, err
+}
+
+// decideFiles decides what the job reads. A flag applies to a whole backlog, so a stop also names the files that are
+// beyond the run's limit.
+func (l *lister) decideFiles(ctx context.Context, files *jobinput.Listing) (err error) {
+	if l.decision, err = decide.Decide(l.facts); !fault.IsStop(err) {
+		return err
+	}
+	if err := files.ExamineDeferred(ctx); err != nil {
+		return err
+	}
+	l.facts.Listing.Tracked = files.Tracked()
+	l.decision, err = decide.Decide(l.facts)
+	return err
 }
 
 // complete takes the place of inputs if the job computes nothing.

@@ -10,6 +10,7 @@ import (
 	"fletch/fault"
 	"fletch/internal/base/files/jobinput"
 	"fletch/internal/base/files/ledger"
+	"fletch/internal/base/files/newfiles"
 	"fletch/internal/base/plan"
 	"fletch/internal/driver/commit/decide"
 	"fletch/internal/driver/commit/repair"
@@ -31,26 +32,25 @@ func (l *lister) readHistories(ctx context.Context) (err error) {
 // repairInputs takes the place of inputs in a redo or a rebuild.
 func (l *lister) repairInputs(ctx context.Context) (map[int][]plan.Split, *plan.Progress, error) {
 	target := l.decision.Target
+	var stops []error // --adopt may answer several at once
 	for _, o := range target.Outputs {
 		if err := l.checkRemoval(ctx, o.Node, target.Removal(o), stagedRows{}); err != nil {
-			return nil, nil, cmp.Or(l.checkCurrent(ctx, o.Node, o.View.Commits), err)
+			if err = cmp.Or(l.checkCurrent(ctx, o.Node, o.View.Commits), err); !fault.IsStop(err) {
+				return nil, nil, err
+			}
+			stops = append(stops, err)
 		}
 	}
-	tables, err := l.listRanges(ctx)
-	if err != nil {
-		return nil, nil, err
+	files, tables, err := l.decideRepair(ctx)
+	if fault.IsStop(err) {
+		stops = append(stops, err)
 	}
-	files, err := l.listPresent(ctx)
-	if err == nil {
-		l.facts.Listing.Present.Upstreams, err = files.Upstreams(ctx, target.Inputs())
-	}
-	if err != nil {
-		return nil, nil, err
-	}
-	if l.decision, err = decide.Decide(l.facts); err != nil || l.graph.Adopt { // which gives up what seems to be gone
-		err = cmp.Or(l.checkUpstreamsUnchanged(ctx), err)
-	}
-	if err != nil {
+	switch {
+	case len(stops) > 1:
+		return nil, nil, newfiles.Stop(stops...)
+	case len(stops) == 1:
+		return nil, nil, stops[0]
+	case err != nil:
 		return nil, nil, err
 	}
 	if err := l.narrow(ctx, files); err != nil {
@@ -62,6 +62,25 @@ func (l *lister) repairInputs(ctx context.Context) (map[int][]plan.Split, *plan.
 	}
 	progress, err := l.progress(ctx, files.Positions(), splits)
 	return splits, progress, err
+}
+
+// decideRepair lists the sources, and decides what the repair reads. It also returns the files of the tables by source.
+func (l *lister) decideRepair(ctx context.Context) (*jobinput.Listing, map[int][]plan.FileRange, error) {
+	tables, err := l.listRanges(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	files, err := l.listPresent(ctx)
+	if err == nil {
+		l.facts.Listing.Present.Upstreams, err = files.Upstreams(ctx, l.decision.Target.Inputs())
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	if l.decision, err = decide.Decide(l.facts); err != nil || l.graph.Adopt { // which gives up what seems to be gone
+		err = cmp.Or(l.checkUpstreamsUnchanged(ctx), err)
+	}
+	return files, tables, err
 }
 
 // checkUpstreamsUnchanged returns ledger.ErrOutdated if a job upstream has committed since the listing. Its ledger, which
