@@ -151,7 +151,7 @@ var table = []file{
 			"internal/base/files/ledger.TestReplacedParts"},
 	}},
 	{"internal/base/files/ledger/originals.go", []safeguard{
-		{"a copy that looks like a move", `if «gone» &&`, "true", "TestMoves"},
+		{"a copy that looks like a move", `; «!gone» ||`, "false", "TestMoves"},
 	}},
 	{"internal/base/files/ledger/commit.go", []safeguard{
 		{"a commit that acts on an outdated decision", `|| «p.conflictsWith(e)» {`, "false", "TestCommitAfterAnother"},

@@ -3,6 +3,7 @@ package jobinput
 import (
 	"context"
 	"fmt"
+	"path/filepath"
 	"slices"
 
 	"fletch/fault"
@@ -10,6 +11,7 @@ import (
 	"fletch/internal/base/files/listing"
 	"fletch/internal/base/files/localfs"
 	"fletch/internal/base/files/newfiles"
+	"fletch/internal/base/plan"
 	"fletch/internal/base/sys/vfs"
 )
 
@@ -144,25 +146,32 @@ func (t *trackedFiles) HasRecords(ctx context.Context, file, length int, head st
 	return has, nil
 }
 
-// IsGone implements ledger.Files.
+// IsGone implements ledger.Files. A name has no links, so a file that is found through one has moved.
 func (*trackedFiles) IsGone(was ledger.Input) (bool, error) {
 	info, err := vfs.Lstat(was.Name)
+	var target string
+	if err == nil {
+		target, err = localfs.RealPath(filepath.Dir(was.Name))
+	}
 	if err != nil {
 		if localfs.IsUnseen(err) {
 			return true, nil
 		}
 		return false, listing.ListError(err)
 	}
-	return ledger.FileOnDisk(was.Name, info.Size(), info.ModTime()).Entry() != was.Entry(), nil
+	name := filepath.Join(target, filepath.Base(was.Name))
+	return ledger.FileOnDisk(name, info.Size(), info.ModTime()).Entry() != was.Entry(), nil
 }
 
 // findRepeated compares the new files with each other, and with the consumed ones whose content the position lacks.
+// A rebuild reads the consumed and changed files too, so it compares the new ones with these as they are now.
 func (t *trackedFiles) findRepeated(ctx context.Context) error {
 	inputs := t.inputs()
 	for i, f := range t.Files {
 		isUnsampled := func(o newfiles.Output) bool { return o.Unsampled.Has(f.Name) }
 		isIndexed := f.Evidence[0].Consumed && !slices.ContainsFunc(t.Outputs, isUnsampled)
-		if f.MayRepeat || isIndexed || f.Evidence[0].Changed {
+		isKnown := isIndexed || f.Evidence[0].Changed
+		if f.MayRepeat || isKnown && t.scope.Repair != plan.Rebuild {
 			inputs[i].Fingerprint = ledger.Fingerprint{}
 		}
 	}
@@ -173,6 +182,7 @@ func (t *trackedFiles) findRepeated(ctx context.Context) error {
 		}
 		later, earlier := &t.Files[i], &t.Files[originals[i]]
 		switch {
+		case earlier.Evidence[0].Consumed && later.Evidence[0].Consumed:
 		case earlier.Evidence[0].Consumed:
 			later.Evidence[0].Repeats = earlier.Name
 		case !later.Evidence[0].Consumed:

@@ -58,17 +58,19 @@ func withRecords(ctx context.Context, source Files, file int, prefixes []prefix)
 }
 
 // Repeated returns for each of some files another one of them that it begins with, or -1. Of equal files, the first is
-// the original. Parts of outputs are left out, because their entries tell them apart.
+// the original. A part of an output repeats only a copy of itself, because entries tell parts apart.
 func Repeated(ctx context.Context, files []Input, source Files) ([]int, error) {
 	files = slices.Clone(files)
-	anchors, byHead := map[uint64]int{}, map[string]int{}
+	type content struct{ part, head string }
+	anchors, first := map[uint64]int{}, map[content]int{}
 	for i, f := range slices.Backward(files) {
 		if f.Part != "" {
-			files[i].Fingerprint = Fingerprint{}
-			continue
+			files[i].anchors = nil
 		}
-		byHead[f.Head] = i
-		if anchor, ok := f.anchor(); ok {
+		if f.Head != "" {
+			first[content{f.Part, f.Head}] = i
+		}
+		if anchor, ok := files[i].anchor(); ok {
 			anchors[anchor]++
 		}
 	}
@@ -84,14 +86,14 @@ func Repeated(ctx context.Context, files []Input, source Files) ([]int, error) {
 	originals := make([]int, len(files))
 	for i := 0; i < len(files) && err == nil; i++ {
 		isOwn := func(p prefix) bool {
-			original, listed := byHead[p.head]
+			original, listed := first[content{files[i].Part, p.head}]
 			return !listed || original == i
 		}
 		var head string
 		if head, err = withRecords(ctx, source, i, slices.DeleteFunc(all[i], isOwn)); head == "" {
 			originals[i] = -1
 		} else {
-			originals[i] = byHead[head]
+			originals[i] = first[content{files[i].Part, head}]
 		}
 	}
 	return originals, err
@@ -119,16 +121,14 @@ func (p *Position) Compare(ctx context.Context, files []Input, evidence []Eviden
 			evidence[i].Rival = ""
 		}
 	}
-	if err := p.findOriginals(ctx, &o); err != nil {
+	if err := p.findOriginals(ctx, &o, source); err != nil {
 		return err
 	}
 	for i, f := range files {
 		if len(matches[i]) == 0 {
 			continue
 		}
-		switch was, err := o.claim(f, source); {
-		case err != nil:
-			return err
+		switch was := o.claim(f); {
 		case was != nil:
 			evidence[i] = p.consumedUnder(was.arguments)
 			evidence[i].Was = was.Name
@@ -139,11 +139,14 @@ func (p *Position) Compare(ctx context.Context, files []Input, evidence []Eviden
 	return nil
 }
 
-// unnamedOriginal stands for a consumed file that no entry names. If all have entries, a restore has undone that of
-// the content, so it is empty.
+// UnnamedFile stands for a consumed file that no entry names.
+const UnnamedFile = "a file"
+
+// unnamedOriginal returns UnnamedFile, or nothing if all files have entries: then a restore has undone that of the
+// content.
 func (p *Position) unnamedOriginal() string {
 	if p.ledger.head.Unnamed > 0 || p.ledger.lostPage != "" {
-		return "a file"
+		return UnnamedFile
 	}
 	return ""
 }

@@ -82,13 +82,13 @@ func (all *Readings) add(e *Entry) {
 	for i, in := range e.Inputs {
 		switch {
 		case in.Use == Consumed || in.Use == Loaded:
-		case e.Repair == plan.Rebuild && in.Was != "": // it is a copy of a file that this entry has read
-			all.name(in, slices.Clone(all.ByName[in.Was])...)
 		case len(former[i]) > 0:
 			all.name(in, former[i]...)
+		case len(all.ByName[in.Was]) > 0: // it is a copy of a file of this entry
+			all.name(in, slices.Clone(all.ByName[in.Was])...)
 		default:
 			r := all.begin(e, in)
-			if in.Was != "" && len(all.ByName[in.Was]) == 0 { // no entry names the original
+			if in.Was != "" { // no entry names the original
 				all.name(Input{Name: in.Was}, r)
 			}
 			all.name(in, r)

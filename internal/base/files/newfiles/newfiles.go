@@ -212,6 +212,9 @@ func (c *chooser) adopt(i int, f finding) {
 	case stale:
 		c.record(i, ledger.Skipped, "")
 	default:
+		if f.was == ledger.UnnamedFile { // or such files would count as copies of each other
+			f.was = ""
+		}
 		c.record(i, ledger.Adopted, f.was)
 	}
 	c.adopted = append(c.adopted, file.Name)
