@@ -263,12 +263,25 @@ func (t *try) stop(now time.Time, why string) {
 func (s *step) needsCode() bool {
 	switch g := s.job.state.Graph; s.order.GetKind() {
 	case api.Step_LIST, api.Step_PLAN:
-		return g.HasConnector(plan.Source) || g.HasTables() || g.HasConnector(plan.Sink) && g.KeepsRecord()
+		asksSink := g.HasConnector(plan.Sink) && g.KeepsRecord() || slices.ContainsFunc(g.Sinks(), isDatabaseWithState)
+		return g.HasConnector(plan.Source) || g.HasTables() || asksSink
 	case api.Step_VERIFY:
 		return false
 	default:
 		return g.HasConnector(plan.Sink) && !s.job.filesOnly
 	}
+}
+
+// isDatabaseWithState reports whether only its connector can say if a commit to a sink gets an entry.
+func isDatabaseWithState(n *plan.Node) bool {
+	return n.Connector != nil && n.StoresState() && !n.WritesTable()
+}
+
+// prefersCode reports whether the step may have to ask a source's reader if a file has records. Without the job's code,
+// two files that have only a header would stop the job.
+func (s *step) prefersCode() bool {
+	g := s.job.state.Graph
+	return s.order.GetKind() == api.Step_LIST && (g.OnlyNew() || g.Exclusive())
 }
 
 // pick returns the best worker that the cycle has not asked. busy says that one will be free soon.
@@ -325,7 +338,7 @@ func (l *Coordinator) order(now time.Time, s *step, w *worker) {
 	// worker that is asked should fetch a job whose input is wrong.
 	why, usable := forFiles, !j.filesOnly && l.incompatibility(j, w) == ""
 	first := !j.state.Status.Ended() && s.crashes+s.cycles == 0 && s.cycle.best.worker == nil
-	if s.needsCode() || usable && first {
+	if s.needsCode() || usable && (first || s.prefersCode()) {
 		why = forCode
 	}
 	if _, err := l.describe(c, j, why); err != nil {

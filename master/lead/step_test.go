@@ -363,6 +363,33 @@ func TestOneWorkerFetchesAJobWithAWrongInput(t *testing.T) {
 	}
 }
 
+// TestListingThatAsksTheJobsCode checks that each try of such a listing runs in the job's program.
+func TestListingThatAsksTheJobsCode(t *testing.T) {
+	database, incremental := graphOf("a"), graphOf("a")
+	database.Nodes[2].Connector = &plan.Connector{Name: "out", State: true}
+	incremental.Nodes[0].Source.OnlyNew = true
+	code := state.Code{Program: strings.Repeat("b", 64), Protocol: api.Protocol}
+	for name, graph := range map[string]*plan.Graph{"database": database, "incremental": incremental} {
+		w, missing := newWorld(t), fails("in does not exist", &api.StepResult{Missing: true})
+		peers := w.workers(missing, missing)
+		w.leader.Submit(w.now, state.Submit{ID: "a", Graph: graph, Code: code}, func([]string, error) {})
+		w.settle()
+		got := slices.Concat(peers[0].programs, peers[1].programs)
+		if !slices.Equal(got, []string{code.Program, code.Program}) {
+			t.Errorf("%s: the programs are %q", name, got)
+		}
+	}
+}
+
+// TestOutputAloneNeedsListing checks that a job without inputs is listed too, because its commit needs an entry.
+func TestOutputAloneNeedsListing(t *testing.T) {
+	w, graph := newWorld(t), graphOf("a")
+	graph.Nodes[0].Source = &plan.Input{Items: 10}
+	if result := *w.offer(graph); result != "<nil>" || !w.job("a").Unlisted {
+		t.Errorf("the answer is %q, and the job is %v", result, w.job("a"))
+	}
+}
+
 func TestReplan(t *testing.T) {
 	lost := api.ErrorOf(plan.ErrLost)
 	w := newWorld(t)

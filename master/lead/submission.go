@@ -85,10 +85,12 @@ func (l *Coordinator) newDraft(c state.Submit) (*job, error) {
 	return j, nil
 }
 
-// needsListing reports whether a job can be planned only after a worker has looked at its storage.
+// needsListing reports whether a job can be planned only after a worker has looked at its storage. The listing
+// also prepares the entries of its commits.
 func needsListing(g *plan.Graph) bool {
 	hasInputs := slices.ContainsFunc(g.Nodes, func(n plan.Node) bool { return n.Listed() })
-	return hasInputs || g.KeepsRecord() || g.Checkpoints != nil
+	hasLedgers := slices.ContainsFunc(g.Sinks(), (*plan.Node).StoresState)
+	return hasInputs || hasLedgers || g.KeepsRecord() || g.Checkpoints != nil
 }
 
 // submitterNeedsListing reports whether the submitter may have to act on the listing, for example to finish an earlier

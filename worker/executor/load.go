@@ -46,7 +46,7 @@ func (x *executor) load(m *api.Load) error {
 			l.code = &code{steps: &steps.Job{ID: d.Job, Graph: d.graph}}
 		}
 		l.code = &code{steps: l.code.steps.Listed(d.graph), job: l.code.job, closeResources: l.code.closeResources}
-		if l.code.job == nil && d.Plugin != "" && (len(d.stages) > 0 || d.Preload || d.graph.HasConnectors() || d.graph.HasTables()) {
+		if l.code.job == nil && d.Plugin != "" && d.needsCode() {
 			l.code, l.err = d.open(x.config.Open)
 		}
 		if l.err == nil && len(d.stages) > 0 {
@@ -55,6 +55,13 @@ func (x *executor) load(m *api.Load) error {
 		x.loaded <- l
 	}()
 	return nil
+}
+
+// needsCode reports whether the tasks or steps that follow may call the job's code. The listing of a run asks the
+// readers of its sources whether files have records.
+func (d *description) needsCode() bool {
+	g := d.graph
+	return len(d.stages) > 0 || d.Preload || g.HasConnectors() || g.HasTables() || g.OnlyNew() || g.Exclusive()
 }
 
 // begin answers Load. If the job was loaded, attempts may follow.

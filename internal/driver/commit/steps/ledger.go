@@ -45,6 +45,9 @@ func (j *Job) keepsState(ctx context.Context, n *plan.Node) (bool, error) {
 	if !isPlain || !n.StoresState() || n.WritesFiles() || n.WritesTable() {
 		return n.StoresState(), nil
 	}
+	if j.Program == nil {
+		return false, named(n, fault.Permanentf("only the job's own program can read the state of its output"))
+	}
 	value, err := connectorStore{j.Program[n.ID].In(j.Graph)}.Load(ctx, stateKey)
 	if err != nil && fault.ClassOf(err) == fault.Permanent {
 		return false, nil
