@@ -27,6 +27,7 @@ var packages = map[string]string{
 	"careless":      "testdata/jobs/careless",
 	"catalog":       "testdata/jobs/catalog",
 	"connected":     "testdata/jobs/connected",
+	"declared":      "testdata/jobs/declared",
 	"fickle":        "testdata/jobs/fickle",
 	"formats":       "testdata/jobs/formats",
 	"joins":         "testdata/jobs/joins",

@@ -225,12 +225,14 @@ func TestRepairRuns(t *testing.T) {
 	if text, err := confirmed.CombinedOutput(); err != nil || !strings.Contains(string(text), "second  missing") {
 		t.Fatalf("%v: %s", err, text)
 	}
-	prints(`"state": "abandoned"`, n.args(t, "runs", "show", "--json", "--id", "tuesday")...)
+	prints(`"state": "partial"`, n.args(t, "runs", "show", "--json", "--id", "tuesday")...)
 
 	harness.Must(t, os.Rename(in+".b", in+"b"))
+	c.Complains(t, 1, "second lacks the rows of run tuesday.*--rebuild", n.args(t, "submit", "--id", "wednesday")...)
 	rebuild := client.Submission{Args: []string{string(n)}, RunID: "all", Rebuild: true}
 	_, err := dial(t, c).Run(t.Context(), plugin(t, "repeated"), rebuild)
 	harness.Must(t, err)
+	c.Run(t, 0, n.args(t, "submit", "--id", "wednesday")...)
 	n.want(t, "a1 a2 b")
 }
 

@@ -43,10 +43,15 @@ func Job(args []string) (*engine.Job, error) {
 		records = jsonio.ReadWith[record](job, *input, source.OnlyNewFiles())
 	default:
 		records = postgres.Read[record](job, *db, postgres.Table("input"))
+		engine.AllowRereading(records) // the test empties it between the runs
 	}
 	switch *middle {
 	case "join":
-		records = engine.JoinOn(records, postgres.Read[record](job, *db, postgres.Table("notes")),
+		notes := postgres.Read[record](job, *db, postgres.Table("notes"))
+		if *from != "new" { // beside an incremental source, a lookup needs no declaration
+			engine.AllowRereading(notes)
+		}
+		records = engine.JoinOn(records, notes,
 			func(r, note *record) engine.Match { return engine.Equal(&r.ID, &note.ID) },
 			func(_, note record) record { return note })
 	case "call":

@@ -32,6 +32,7 @@ func Job(args []string) (*engine.Job, error) {
 		return job, nil
 	}
 	version, err := strconv.ParseInt(args[3], 10, 64)
+	job.IgnoreFlags("") // the version stands for the progress of the table
 	items := delta.Read[item](job, orders, delta.OnlyNewRows(), delta.Version(version))
 	if args[0] == "copy" {
 		delta.Write(items, output, delta.Create())
