@@ -211,6 +211,9 @@ func (t *Target) checkLacking(o *Output) error {
 	if why := t.whyUnknown(o); why != "" {
 		return t.Refuse("%v %s", o, why)
 	}
+	if t.mayHaveNoEntry(o) {
+		return t.Refuse("%v kept no state when the run wrote its outputs, so it may have the rows", o)
+	}
 	wasRebuilt := func(other *Output) bool {
 		return slices.ContainsFunc(filter(other.History.Entries, t.isOfRun), isRebuild)
 	}
@@ -229,6 +232,15 @@ func (t *Target) checkLacking(o *Output) error {
 		return t.Refuse("%v has rows of unknown origin, which may be those of the run", o)
 	}
 	return nil
+}
+
+// mayHaveNoEntry reports whether the run would have left no trace in an output. A database keeps state only from its
+// first named or incremental run on.
+func (t *Target) mayHaveNoEntry(o *Output) bool {
+	isPlainLoad := t.origins[0].Kind == ledger.Full && t.origins[0].Name == ""
+	isDatabase := o.Connector != nil && !o.WritesTable()
+	keptState := slices.ContainsFunc(o.History.Entries, func(e *ledger.Entry) bool { return e.Submitted < t.Submitted })
+	return isPlainLoad && isDatabase && o.Appends() && !keptState
 }
 
 func (t *Target) describe(o *Output) {
