@@ -93,7 +93,10 @@ func (l *Ledger) Begin(ctx context.Context, loc plan.Location, original Store) (
 	if loc.Mode != plan.Append { // readers of the directory need to know which parts a redo replaces
 		l.head = head{Format: format, Number: l.head.Number, Jobs: map[string]job{}, Entries: redone}
 	}
-	if slices.ContainsFunc(loc.Update.Roots, isOfFiles) {
+	// A load has no roots, but another job must not take over the position with its files either.
+	isTracked := func(in Input) bool { return in.Use != Loaded }
+	loadsFiles := c.proposal.Tracked && slices.ContainsFunc(c.proposal.Inputs, isTracked)
+	if loadsFiles || slices.ContainsFunc(loc.Update.Roots, isOfFiles) {
 		l.addReader(c.proposal)
 	}
 	c.noteIndex()
