@@ -262,8 +262,8 @@ soak: ## Run the randomized tests for several hours, with a new seed: RUN=kills,
 	$(if $(STORMS),go test -tags=integration ./test/chaos -count=1 -timeout=0 -v -run='^Test(Storms|Divided|Flips|Store|Calls|Postgres|Resume|Ingest|Retries)$$/^($(subst $(SPACE),|,$(strip $(STORMS))))$$' \
 		-seed=$(NEW_SEED) -scale=$(SCALE) $(if $(JOBS),-jobs=$(JOBS)))
 	$(if $(filter schedules,$(RUNS)),go test ./test/sim -count=1 -timeout=0 -v -run='^TestSchedules$$' -schedules=10000)
-	$(if $(filter runs,$(RUNS)),$(SIMULATE) -run='^Test(Histories|Repairs|Determinism)$$' \
-		$$(awk 'BEGIN { printf "-histories=%d -repairs=%d", 100000 * $(SCALE), 50000 * $(SCALE) }'))
+	$(if $(filter runs,$(RUNS)),$(SIMULATE) -run='^Test(Histories|Determinism)$$' \
+		$$(awk 'BEGIN { printf "-histories=%d -failures=10", 100000 * $(SCALE) }'))
 	$(if $(filter each-call,$(RUNS)),$(SIMULATE) -run='^TestEachCall' -stride=1)
 	$(if $(filter planted,$(RUNS)),FLETCH_TEST_SEED=1 go test -tags=integration ./test/safeguards -count=1 -timeout=0 -v -run=Planted -plant)
 	$(if $(filter history,$(RUNS)),go test ./test/history -count=1 -timeout=0 -v -duration=10m)

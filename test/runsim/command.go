@@ -3,7 +3,6 @@ package runsim
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"fletch/test/runsim/internal/oracle"
 	"fletch/test/runsim/internal/script"
@@ -18,62 +17,74 @@ const (
 	compactJob    = "compact"
 )
 
+// The ways to read all input.
+const (
+	load    = "load"
+	refresh = "refresh"
+	rebuild = "rebuild"
+)
+
 // command is what a scheduler repeats until it succeeds.
 type command struct {
-	job      string
-	night    int64
-	began    time.Time
-	name     string     // of the run, even if it has no --id
-	versions []pipeline // with which it was tried
-	doubtful bool       // it may have left something unfinished, even if it is done
-	done     bool       // its last try has succeeded, or its user has given it up
-	warnings string     // of its last try
+	job    string
+	night  int64
+	mode   string // empty, or a way to read all input
+	id     string // the value of --id, or empty
+	redoes *run   // may be nil
 
-	repair  oracle.Repair
-	refused bool // the repair can't be exact
-	// retries is the first command of the run, if this one is a repair without its flag.
-	retries *command
+	run  string   // what the oracle calls the run of its latest try. Without an id, each try has its own
+	last pipeline // of that try
+	args []string // likewise
+	done bool     // that try has succeeded, or its user has given it up
 }
 
-// run returns what the oracle calls the command's run.
-func (c *command) run() string {
-	switch {
-	case c.retries != nil:
-		return c.retries.run()
-	case c.repair != "":
-		return fmt.Sprint(c.repair, " ", c.name)
-	}
-	return c.name
-}
+func (c *command) repairs() bool { return c.redoes != nil || c.mode == rebuild }
 
-func (c *command) begin(p pipeline) {
-	c.done, c.refused = false, false
-	if !slices.ContainsFunc(c.versions, p.sameCommand) {
-		c.versions = append(c.versions, p)
-	}
+// run is a run that a job has been declared for.
+type run struct {
+	name  string // for the oracle
+	id    string // its name for Fletch, or else its time
+	first *command
 }
 
 // commandFor returns the command of a job for a night. Only the main job has named runs.
 func (w *world) commandFor(job string, night int64) *command {
+	isNamed := job == mainJob && !w.setup.Has("unnamed")
 	for _, c := range slices.Backward(w.commands) {
-		retries := w.isNamed(job) && c.night == night
-		resumes := job == mainJob && w.setup.Has("resume") && !c.done && !readsNewFiles(w.setup)
-		if c.job == job && c.repair == "" && (retries || resumes) {
+		isSame := c.job == job && c.night == night && c.mode == "" && c.redoes == nil
+		if isSame && c.last.renamed == w.pipeline.renamed && (isNamed || w.resumes(c)) {
 			return c
 		}
 	}
-	c := &command{job: job, night: night, began: w.scheduler.Now(), name: fmt.Sprint("night", night)}
-	if !w.isNamed(job) {
-		c.name = fmt.Sprint(job, len(w.commands))
+	c := &command{job: job, night: night}
+	if isNamed {
+		c.id = fmt.Sprint("night", night)
 	}
 	if job == secondJob {
 		w.supplySecond()
 	}
+	return w.add(c)
+}
+
+func (w *world) add(c *command) *command {
+	c.last = w.pipeline
 	w.commands = append(w.commands, c)
 	return c
 }
 
-func (w *world) isNamed(job string) bool { return job == mainJob && !w.setup.Has("unnamed") }
+// resumes reports whether a command is repeated with --resume: it has got far enough, and nothing has been tried since.
+func (w *world) resumes(c *command) bool {
+	return w.setup.Has("resume") && c.job == mainJob && c.mode == "" && c.id == "" && w.resumable == c
+}
+
+// isUnfinished reports whether the latest try of a command of some jobs has not succeeded.
+func (w *world) isUnfinished(jobs ...string) bool {
+	return slices.ContainsFunc(w.commands, func(c *command) bool { return !c.done && slices.Contains(jobs, c.job) })
+}
+
+func (w *world) isRepairing() bool {
+	return slices.ContainsFunc(w.commands, func(c *command) bool { return !c.done && c.repairs() })
+}
 
 // run plays an event that tries a job's command once.
 func (w *world) run(e script.Event) {
@@ -81,40 +92,35 @@ func (w *world) run(e script.Event) {
 	if e.Has("yesterday") {
 		night = max(night-1, 1)
 	}
-	w.tryOnce(w.commandFor(e.Verb(), night), e)
+	if mode := e.Verb(); mode != load && mode != refresh {
+		w.tryOnce(w.commandFor(e.Verb(), night), e)
+		return
+	}
+	// A load reads copies as they are. Without a name, it leaves no trace in a database that has no state.
+	if w.supplier.hasCopies() || !e.Has("named") && slices.ContainsFunc(w.pipeline.outputs, (*output).isStateless) {
+		w.skip()
+		return
+	}
+	c := &command{job: mainJob, night: night, mode: e.Verb()}
+	if e.Has("named") {
+		c.id = fmt.Sprint(c.mode, len(w.commands))
+	}
+	w.tryOnce(w.add(c), e)
 }
 
 func (w *world) tryOnce(c *command, e script.Event) {
 	if e.Has("overlap") {
 		w.scheduler.Thaw()
 	}
-	in := w.invoke(c, e)
-	if w.jobFor(in) == nil {
+	if w.jobFor(c, w.pipeline, e) == nil {
 		w.skip()
 	}
-	if err := w.try(in); err != nil && c.refused { // after other errors, the command stays unfinished
-		w.completeRepair(w.invoke(c, nil), err)
-	}
-}
-
-// compactAll insists on a compaction of each kind of directory.
-func (w *world) compactAll() {
-	for _, kind := range directoryKinds {
-		w.insist(w.invoke(w.commandFor(compactJob, w.supplier.night), script.Event{compactJob, kind}), "")
-	}
-}
-
-// finish insists on each command that has not succeeded. Compactions can wait.
-func (w *world) finish(e script.Event) {
-	for _, c := range w.commands {
-		if !c.done && c.job != compactJob {
-			w.insist(w.invoke(c, nil), e.Value("advice"))
-		}
-	}
+	w.try(c, w.pipeline, e) //nolint:errcheck // the oracle has seen it
 }
 
 func (w *world) thaw(script.Event) { w.drain() }
 
+// cutPower kills all processes, and keeps none, half or all of the unsynced changes to directories.
 func (w *world) cutPower(e script.Event) {
 	kept := 0.0
 	if e.Has("half") {
@@ -123,81 +129,87 @@ func (w *world) cutPower(e script.Event) {
 		kept = 1
 	}
 	w.disk.Crash(kept)
-	w.scheduler.KillAll()
 	for _, o := range w.outputs {
-		w.model.PowerCut(o.URL(), o.rows())
+		w.report(w.model.Revert(o.name, o.rows(), true))
 	}
+	w.scheduler.KillAll()
 	w.observe()
 }
 
-// invocation is one try of a command.
-type invocation struct {
-	*command
-	pipeline
-	options     script.Event
-	checkpoints string // the flag
-}
-
-func (w *world) invoke(c *command, options script.Event) invocation {
-	return invocation{command: c, pipeline: w.pipeline, options: options}
-}
-
-// jobFor returns the job of an invocation. It is nil if there is nothing to read.
-func (w *world) jobFor(in invocation) *job {
+// jobFor returns the job of a try. It is nil if there is nothing to read.
+func (w *world) jobFor(c *command, p pipeline, options script.Event) *job {
 	j := &job{
-		name:     in.job,
+		pipeline: p,
+		name:     c.job,
 		setup:    w.setup,
-		options:  in.options,
-		night:    in.night,
+		options:  options,
 		input:    w.supplier.volume.URL(w.supplier.root),
 		onlyNew:  true,
-		regions:  mainRegions,
-		outputs:  in.outputs,
-		wide:     in.wide,
-		switched: in.switched,
-		argument: in.argument,
-		code:     in.build,
 	}
-	switch in.job {
+	if c.job != mainJob {
+		j.drops, j.tag, j.renamed = nil, 0, 0
+	}
+	switch c.job {
 	case mainJob:
-		j.onlyNew = readsNewFiles(w.setup) && (in.night > 1 || !w.setup.Has("full-load"))
-		if j.oneNight = readsByNight(w.setup); j.oneNight {
-			j.input += fmt.Sprint("/n", in.night)
+		isFullLoad := c.night == 1 && w.setup.Has("full-load")
+		j.onlyNew = c.mode == rebuild || c.mode == "" && readsNewFiles(w.setup) && !isFullLoad
+		j.replaces = w.setup.Has("replace") || c.mode == refresh
+		j.regions = selections[p.selection]
+		if readsByNight(w.setup) && c.mode != rebuild {
+			j.night = c.night
+			j.input += fmt.Sprintf("/n%02d", c.night)
+		}
+		if w.setup.Has("lookup") {
+			j.lookup = w.supplier.volume.URL(lookupFile)
 		}
 	case secondJob:
 		j.input, j.regions = w.supplier.volume.URL(secondRoot), []string{secondRegion}
 	case siblingJob:
 		j.regions = []string{siblingRegion}
 	case downstreamJob:
-		return j.reading(w.outputs[0], in.mart)
+		return j.reading(w.outputs[0], p.mart)
 	case compactJob:
-		j.onlyNew, j.compacts = false, true
-		return j.reading(w.output(in.options), w.output(in.options))
+		j.onlyNew = false
+		return j.reading(w.output(options), w.output(options))
 	}
 	return j
 }
 
-// describe tells the oracle what a job is meant to do.
-func (j *job) describe(run string) oracle.Command {
-	c := oracle.Command{
-		Run:         run,
-		Job:         j.name,
-		Code:        j.code,
+// describe tells the oracle what a try is meant to do.
+func (w *world) describe(c *command, j *job) oracle.Command {
+	d := oracle.Command{
+		Job:         c.job,
+		Run:         c.run,
 		Source:      input,
-		Wants:       func(r oracle.Row) bool { return j.keeps(r) && (!j.oneNight || r.Night == j.night) },
-		Replaces:    j.setup.Has("replace"),
-		Incremental: j.onlyNew && !j.oneNight,
-		Limited:     j.isLimited(),
-		GivesUp:     j.options.Has("adopt") || j.options.Has("recompute"),
+		Code:        j.code,
+		Selects:     func(r oracle.Record) bool { return j.selects(r.Region) && w.supplier.delivers(r, j.night) },
+		Drops:       j.dropsRecord,
+		Rebuilds:    c.mode == rebuild && c.redoes == nil,
+		GivesUp:     c.repairs() && j.options.Has("adopt"),
+		Named:       c.id != "",
+		Incremental: j.onlyNew,
+		Replaces:    j.replaces,
+		ReplacesAll: map[string]bool{},
+		Upserts:     j.upserts(),
+		Tracked:     j.onlyNew || c.id != "" && !j.replaces,
+		Limited:     j.isLimited() && !c.repairs(),
+		MayIdle:     len(w.unusual) > 0 || w.happened("empty", "drops-all"),
 	}
+	if c.redoes != nil {
+		d.Redoes = c.redoes.name
+		d.Named = c.redoes.first.id != ""
+		d.Tracked = j.onlyNew || d.Named && !j.replaces
+	}
+	d.Cumulative = d.Tracked && !w.setup.Has("fresh")
 	if j.upstream != nil {
-		c.Source = j.input
+		d.Source = j.upstream.name
+	}
+	if c.job == compactJob { // it changes no row
+		d.Selects = func(oracle.Record) bool { return false }
 	}
 	for _, o := range j.outputs {
-		c.Outputs = append(c.Outputs, o.URL())
-		if slices.Contains(tableKinds, o.kind) && j.setup.Has("partitioned") {
-			c.ByRegion = append(c.ByRegion, o.URL())
-		}
+		d.Outputs = append(d.Outputs, o.name)
+		d.ReplacesAll[o.name] = j.replaces && !(slices.Contains(tableKinds, o.kind) && w.setup.Has("partitioned"))
 	}
-	return c
+	return d
 }

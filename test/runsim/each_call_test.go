@@ -36,8 +36,8 @@ func TestEachCall(t *testing.T) {
 // TestEachCallOfRepairs does the same for a redo, a rebuild and an abandonment.
 func TestEachCallOfRepairs(t *testing.T) {
 	pipelines := []string{
-		"repairs dir db", "repairs unnamed store table", "repairs checkpoint db disk-table",
-		"repairs partitioned manifest",
+		"dir db", "unnamed store table", "checkpoint db disk-table",
+		"partitioned manifest",
 	}
 	injectInStories(t, pipelines, map[string]string{
 		"redo":      "run; correct; deploy; redo FAULT; power-cut",

@@ -13,51 +13,96 @@ import (
 // draws a few kinds and repeats them (swarm testing: Groce et al., ISSTA 2012).
 var (
 	// routine is what happens to any pipeline.
-	routine = []string{"arrive", "expire", "deploy", "optimize", secondJob, downstreamJob, compactJob}
+	routine = []string{
+		"arrive", "expire", "archive", "remount", "lookup", "deploy", "respell", "argument", "optimize", "vacuum",
+		"truncate", "insert", secondJob, downstreamJob, compactJob,
+	}
 	// upheavals are the changes that make earlier runs hard to account for.
 	upheavals = []string{
-		"grow", "correct", "rewrite", "archive", "gzip", "remount", "remove", "restore", "rollback", "vacuum",
-		"truncate", "meddle", "argument", "widen", "add-output", "drop-output", "switch", siblingJob,
+		"grow", "correct", "touch", "withdraw", "rewrite", "reuse", "copy", "gzip", "remove", "restore", "relocate",
+		"rollback", "meddle", "select", "rename", "widen", "switch", "add-output", "drop-output", siblingJob,
+		load, refresh,
 	}
+	repairEvents = []string{"rebuild", "abandon", "deploy", "correct", downstreamJob}
 )
 
+// weightedOutputs favours those that need few calls.
 var weightedOutputs = []string{
-	"dir", "dir", "dir", "manifest", "store", "store", "db", "db", "table", "table", "disk-table",
+	"dir", "dir", "dir", "manifest", "store", "store", "store", "db", "db", "db",
+	"table", "table", "table", "disk-table",
 }
 
-const minEvents, maxEvents = 24, 40
+// Most failures shrink to a few events, so many short histories find more than a few long ones.
+const minEvents, maxEvents = 8, 18
 
 type generator struct {
 	*rand.Rand
 	script script.Script
 
+	ordinary, repairs bool
 	// What this history draws from:
 	verbs, options []string
 	faults         []sched.Kind
-	advice         string
+	remedy         string
 	atCommits      bool // all faults hit just before or after a commit
 }
 
-// generate returns the history of a seed.
+// generate returns the history of a seed. A third have only ordinary events, and half have repairs.
 func generate(seed uint64) script.Script {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0))}
+	g.ordinary, g.repairs = g.oneIn(3), g.oneIn(2)
 	g.pipeline()
 	g.draw()
-	for length := minEvents + g.IntN(maxEvents-minEvents); len(g.script) < length; {
-		if g.oneIn(3) {
-			g.race()
-		}
-		g.night()
+	steps := []func(){g.night, g.night, g.night, g.race}
+	if g.repairs {
+		steps = append(steps, g.fix, g.fix)
+	}
+	if g.repairs && !g.ordinary {
+		steps = append(steps, g.giveUp)
+	}
+	if g.repairs || g.oneIn(2) {
+		g.add(mainJob)
+		g.add("night")
+	}
+	length := minEvents + g.IntN(maxEvents-minEvents)
+	if g.oneIn(20) {
+		length *= 3
+	}
+	for len(g.script) < length {
+		pick(g, steps...)()
 	}
 	return g.script
 }
 
 // draw chooses what the history draws from.
 func (g *generator) draw() {
-	g.verbs = slices.Concat(some(g, g.applicable(routine), g.IntN(4)), some(g, g.applicable(upheavals), g.IntN(3)))
-	g.options = some(g, append(tryOptions, "yesterday", "narrow"), g.IntN(5))
+	setup := g.script[0]
+	usual := g.applicable(routine)
+	options := slices.Concat(tryOptions, []string{"yesterday"})
+	if g.ordinary {
+		usual = slices.DeleteFunc(usual, func(name string) bool {
+			movesInStore := setup.Has("remote-input") && (name == "archive" || name == "remount")
+			hindersRedo := g.repairs && slices.Contains(obstaclesToRedos, name)
+			return movesInStore || hindersRedo || name == "argument" && !setup.Has("declared")
+		})
+		options = slices.DeleteFunc(options, isUnusual)
+	}
+	g.verbs = some(g, usual, g.IntN(4))
+	if g.ordinary && slices.Contains(g.verbs, downstreamJob) {
+		g.verbs = slices.DeleteFunc(g.verbs, script.Event(obstaclesToReaders).Has)
+	}
+	if !g.ordinary {
+		g.verbs = append(g.verbs, some(g, g.applicable(upheavals), 1+g.IntN(2))...)
+	}
+	if g.repairs {
+		g.verbs = append(g.verbs, "redo")
+	}
+	if g.repairs && !g.ordinary {
+		g.verbs = append(g.verbs, some(g, g.applicable(repairEvents), g.IntN(3))...)
+	}
+	g.options = some(g, options, g.IntN(4))
 	g.faults = append(some(g, sched.Kinds, 1+g.IntN(3)), pick(g, sched.Kill, sched.Freeze))
-	g.advice, g.atCommits = pick(g, remedyNames()...), g.oneIn(4)
+	g.remedy, g.atCommits = pick(g, remedyNames...), g.oneIn(3)
 }
 
 func pick[T any](g *generator, items ...T) T { return items[g.IntN(len(items))] }
@@ -74,17 +119,28 @@ func (g *generator) oneIn(n int) bool { return g.IntN(n) == 0 }
 
 func (g *generator) add(words ...string) { g.script = append(g.script, words) }
 
-func (g *generator) pipeline(given ...string) {
-	setup := append(script.Event{"pipeline"}, given...)
+func (g *generator) pipeline() {
+	setup := script.Event{"pipeline"}
 	for _, t := range traits {
-		if t.oneIn > 0 && t.applies.holds(setup) && g.oneIn(t.oneIn) {
+		if t.applies.holds(setup) && g.oneIn(t.oneIn) {
 			setup = append(setup, t.name)
 		}
 	}
-	for range pick(g, 1, 1, 2, 2, 2, 3) {
-		setup = append(setup, pick(g, weightedOutputs...))
+	if g.ordinary && (mayStop(setup) || appendsBlindly(setup) || g.repairs && !suitsRedos(setup)) {
+		g.pipeline()
+		return
+	}
+	for range pick(g, 1, 1, 1, 2, 2, 2, 2, 3) {
+		setup = append(setup, g.kind(setup))
 	}
 	g.add(setup...)
+}
+
+func (g *generator) kind(setup script.Event) string {
+	if setup.Has("upsert") {
+		return "db"
+	}
+	return pick(g, weightedOutputs...)
 }
 
 func (g *generator) applicable(names []string) []string {
@@ -96,18 +152,50 @@ func (g *generator) applicable(names []string) []string {
 
 // night adds some tries of the main job, with other events between them.
 func (g *generator) night() {
-	for left := g.IntN(3); left >= 0; left-- {
+	for left := g.IntN(2); left >= 0; left-- {
+		g.maybe()
 		g.event(mainJob, left > 0 || g.oneIn(2)) // after a success, the other tries would have nothing to do
-		for len(g.verbs) > 0 && g.oneIn(2) {
-			g.event(pick(g, g.verbs...), g.oneIn(2))
-		}
+		g.maybe()
 	}
 	if g.oneIn(2) {
-		g.add("finish", "advice="+g.advice)
+		g.add("finish", "remedy="+g.remedy)
 	}
-	if g.oneIn(2) {
+	if g.oneIn(3) {
 		g.add("thaw")
 	}
+	g.add(g.variant("night")...)
+}
+
+// maybe adds any events, or none.
+func (g *generator) maybe() {
+	for len(g.verbs) > 0 && g.oneIn(2) {
+		g.event(pick(g, g.verbs...), g.oneIn(3))
+	}
+}
+
+// fix deploys new code, and tries a redo, often twice.
+func (g *generator) fix() {
+	g.add(g.variant("deploy")...)
+	if g.ordinary {
+		g.add("finish")
+	}
+	redo := g.target("redo")
+	if !g.oneIn(3) {
+		g.add(append(slices.Clip(redo), g.fault(pick(g, g.faults...), g.oneIn(2)))...)
+		g.maybe()
+	}
+	g.add(redo...)
+}
+
+// giveUp interrupts the commit of a run or a repair, and abandons it.
+func (g *generator) giveUp() {
+	name := pick(g, g.verbs...)
+	if !verbs[name].starts || name == "abandon" || g.oneIn(2) {
+		name = mainJob
+	}
+	g.add(append(g.target(name), g.fault(pick(g, sched.Kill, pick(g, g.faults...)), !g.oneIn(4)))...)
+	g.maybe()
+	g.event("abandon", g.oneIn(3))
 	g.add("night")
 }
 
@@ -118,6 +206,9 @@ const listingCalls = 50
 func (g *generator) race() {
 	names := append([]string{mainJob}, g.verbs...)
 	first, second := pick(g, names...), pick(g, names...)
+	if g.ordinary && (g.needsQuiet(first) || g.needsQuiet(second)) {
+		first, second = mainJob, mainJob
+	}
 	if !verbs[first].starts {
 		first, second = mainJob, first
 	}
@@ -139,25 +230,66 @@ func (g *generator) race() {
 	g.add("night")
 }
 
-// target returns an event with nothing but its output.
-func (g *generator) target(name string) script.Event {
-	if verbs[name].repairs {
-		return g.repairTarget(name)
-	}
-	if name == "restore" && g.oneIn(2) {
-		name = "backup"
-	}
-	kinds := slices.Clone(verbs[name].outputs)
-	if kinds == nil {
+var changesArguments = []string{"argument", "respell", "remount"}
+
+// needsQuiet reports whether an event is ordinary only if all jobs have caught up.
+func (g *generator) needsQuiet(name string) bool {
+	return name == "vacuum" || slices.Contains(changesArguments, name) ||
+		name == compactJob && slices.Contains(g.verbs, downstreamJob)
+}
+
+// variants are the options that the generator gives to a third of the events with some verbs.
+var variants = map[string][]string{
+	"night": {"empty"}, "arrive": {"empty", "late", "late", "torn"}, "copy": {"longer"}, "vacuum": {"old"},
+	"deploy": {"drops-some", "drops-all"}, load: {"named"}, refresh: {"named"}, "add-output": {"inside"},
+	compactJob: {"narrow"}, "redo": {"adopt"}, rebuild: {"adopt"},
+}
+
+func (g *generator) variant(name string) script.Event {
+	if variants[name] == nil || !g.oneIn(3) || name == "night" && g.oneIn(2) {
 		return script.Event{name}
 	}
-	if name != "add-output" {
-		kinds = slices.DeleteFunc(kinds, func(kind string) bool { return !g.script[0].Has(kind) })
+	option := pick(g, variants[name]...)
+	if g.ordinary && (isUnusual(option) || option == "old" && slices.Contains(g.verbs, downstreamJob)) {
+		return script.Event{name}
 	}
-	return script.Event{name, pick(g, kinds...)}
+	return script.Event{name, option}
+}
+
+// target returns an event with nothing but what it is about.
+func (g *generator) target(name string) script.Event {
+	if name == "restore" && g.oneIn(2) {
+		name = "backup"
+	} else if name == "drop-output" && g.oneIn(2) {
+		name = "restart-output"
+	}
+	e, v := g.variant(name), verbs[name]
+	if job := pick(g, otherJobs...); slices.Contains(v.options, job) && slices.Contains(g.verbs, job) {
+		e = append(e, job)
+	}
+	if slices.Contains(v.options, "back") && g.oneIn(2) && !(g.ordinary && g.script[0].Has("replace")) {
+		e = append(e, fmt.Sprint("back=", 1+g.IntN(3)))
+	}
+	switch kind := g.kind(g.script[0]); {
+	case name == "add-output", name == "abandon" && g.script[0].Has(kind):
+		return append(e, kind)
+	case v.outputs == nil:
+		return e
+	}
+	kinds := slices.DeleteFunc(slices.Clone(v.outputs), func(kind string) bool { return !g.script[0].Has(kind) })
+	return append(e, pick(g, kinds...))
 }
 
 func (g *generator) event(name string, faulty bool) {
+	if g.ordinary && g.needsQuiet(name) {
+		g.add("thaw")
+		g.add("finish")
+		if name == compactJob {
+			g.add(downstreamJob)
+		} else if slices.Contains(changesArguments, name) {
+			g.add("night")
+		}
+	}
 	v, e := verbs[name], g.target(name)
 	for _, option := range g.options {
 		if slices.Contains(v.allOptions(), option) && g.oneIn(3) {

@@ -12,8 +12,8 @@ import (
 )
 
 var (
-	histories = flag.Int("histories", 200, "how many histories TestHistories plays, in all shards together")
-	repairs   = flag.Int("repairs", 40, "how many TestRepairs plays")
+	histories = flag.Int("histories", 300, "how many histories TestHistories plays, in all shards together")
+	failures  = flag.Int("failures", 1, "after how many failing histories a shard gives up")
 	shards    = flag.Int("shards", 1, "how many programs share the histories")
 	shard     = flag.Int("shard", 1, "which of them this is, from 1")
 )
@@ -31,23 +31,28 @@ func (p player) transcript(s script.Script) string {
 	return log.String()
 }
 
-func TestHistories(t *testing.T) { playHistories(t, generate, *histories) }
-
-func TestRepairs(t *testing.T) { playHistories(t, generateRepairs, *repairs) }
-
-func playHistories(t *testing.T, generate func(seed uint64) script.Script, count int) {
+func TestHistories(t *testing.T) {
 	p, first := newPlayer(t), firstSeed(t)
-	played, failed, tries, faults := 0, 0, 0, 0
-	maxFailures := 1 + count/10_000 // a soak goes on, because it would take hours to get as far again
-	for i := *shard - 1; i < count && failed < maxFailures; i += *shards {
+	played, failed, ordinary, tries, faults := 0, 0, 0, 0, 0
+	remedied := map[string]int{}
+	for i := *shard - 1; i < *histories && failed < *failures; i += *shards {
 		s := generate(first + uint64(i))
 		if err := validate(s); err != nil {
 			t.Fatalf("history %d: %v", i, err)
 		}
 		r := p.play(s)
-		played, tries, faults = played+1, tries+r.tries, faults+r.faultsHit
+		played++
+		tries += r.tries
+		faults += r.faultsHit
+		if len(r.unusual) == 0 {
+			ordinary++
+		}
+		for _, name := range r.remedied {
+			remedied[name]++
+		}
 		if r.violation != nil {
-			s, failed = p.shrink(s, r.violation.Kind), failed+1
+			failed++
+			s = p.shrink(s, r.violation.Kind)
 			t.Errorf("history %d shrinks to this script for testdata/right:\n\n%v\nIts user sees:\n\n%s",
 				i, s, p.transcript(s))
 		}
@@ -55,9 +60,10 @@ func playHistories(t *testing.T, generate func(seed uint64) script.Script, count
 			t.Logf("shard %d has played %d histories", *shard, played)
 		}
 	}
-	t.Logf("%d of %d histories passed; %d commands, of which a fault hit %d", played-failed, played, tries, faults)
-	if played >= 100 && faults < tries/5 {
-		t.Error("too few faults hit")
+	t.Logf("%d of %d histories passed, and %d were ordinary; %d commands, of which a fault hit %d; remedies: %v",
+		played-failed, played, ordinary, tries, faults, remedied)
+	if played >= 100 && (faults < tries/8 || ordinary < played/4) {
+		t.Error("too few faults hit, or too few histories are ordinary")
 	}
 }
 
@@ -68,11 +74,8 @@ var buggyRecord = regexp.MustCompile(`, at the record .*(: panic: a bug)`)
 // TestDeterminism plays histories twice, and compares all their calls, times and messages.
 func TestDeterminism(t *testing.T) {
 	p, first := newPlayer(t), firstSeed(t)
-	for i := *shard - 1; i < *histories/20; i += *shards {
+	for i := *shard - 1; i < min(*histories/25, 1000); i += *shards {
 		s := generate(first + uint64(i))
-		if i%3 == 2 {
-			s = generateRepairs(first + uint64(i))
-		}
 		var lines [2][]string
 		for k := range lines {
 			var log strings.Builder

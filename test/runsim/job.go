@@ -2,7 +2,9 @@ package runsim
 
 import (
 	"fmt"
+	"path"
 	"slices"
+	"strings"
 
 	"fletch/connector"
 	"fletch/engine"
@@ -15,38 +17,36 @@ import (
 	"fletch/test/runsim/internal/script"
 )
 
-// job is the code and the arguments of one try. It copies the rows of some regions to its outputs.
+// job is the code and the arguments of one try. It stamps the rows of some regions, and writes them to its outputs.
 type job struct {
+	pipeline
 	name           string
 	setup, options script.Event
-	night          int64
-	argument       int
-	code           int // the version
 
 	input    string
+	lookup   string  // may be empty
 	upstream *output // the input, if that is another job's output
-	onlyNew  bool
-	oneNight bool // the input is the night's directory
+	night    int64   // zero unless the input is a night's directory
 	regions  []string
 
-	outputs  []*output
-	wide     bool
-	switched bool // see pipeline
-	compacts bool
+	onlyNew, replaces bool
 }
 
-// narrowRow is an earlier version of oracle.Row, and wideRow a later one.
+// narrowRow is an earlier version of backend.Row, and wideRow a later one.
 type (
 	narrowRow struct {
-		ID, Version, Night int64
-		Region             string `fletch:"region"`
+		ID, Version, File int64
+		Region            string `fletch:"region"`
 	}
 	wideRow struct {
 		ID      int64  `fletch:"id"`
 		Version int64  `fletch:"version"`
-		Night   int64  `fletch:"night"`
+		File    int64  `fletch:"file"`
 		Region  string `fletch:"region"`
-		Note    string `fletch:"note"`
+		Origin  int    `fletch:"origin"`
+		Try     int    `fletch:"try"`
+		Code    int    `fletch:"code"`
+		Run     string `fletch:"run"`
 		Channel engine.Optional[string]
 	}
 )
@@ -56,89 +56,123 @@ func (j *job) reading(from, to *output) *job {
 	if from == nil || from.kind == "db" || len(from.rows()) == 0 {
 		return nil
 	}
-	j.input, j.upstream, j.outputs, j.regions = from.URL(), from, []*output{to}, nil
-	j.wide = j.wide && j.compacts
+	j.input, j.upstream, j.outputs = from.URL(), from, []*output{to}
+	j.wide = j.wide && j.name == compactJob
 	return j
 }
 
-func (j *job) keeps(r oracle.Row) bool {
-	return j.regions == nil || slices.Contains(j.regions, r.Region)
+func (j *job) selects(region string) bool {
+	return j.upstream != nil || slices.Contains(j.regions, region)
 }
 
-// isLimited reports whether the job has --max-new-files. Downstream, that spreads one run's parts over several readers,
-// which matters to repairs.
+func (j *job) dropsRecord(r oracle.Record) bool {
+	return r.ID != 0 && slices.Contains(j.drops, r.Region)
+}
+
+func (j *job) upserts() bool { return j.setup.Has("upsert") && !j.replaces }
+
+// isLimited reports whether the job has --max-new-files.
 func (j *job) isLimited() bool {
-	readsParts := j.upstream != nil && slices.Contains(directoryKinds, j.upstream.kind)
-	return j.onlyNew && j.options.Has("limit") && (j.upstream == nil || readsParts && isRepaired(j.setup))
+	readsFiles := j.upstream == nil || slices.Contains(directoryKinds, j.upstream.kind)
+	return j.onlyNew && j.options.Has("limit") && readsFiles
+}
+
+// spell returns a path or a URL as the job's user writes it.
+func (j *job) spell(name string) string {
+	switch {
+	case !j.respelled:
+		return name
+	case path.IsAbs(name):
+		return "/." + name
+	}
+	return name + "/"
 }
 
 // args returns the job's arguments. They name its outputs unless the code does.
 func (j *job) args() []string {
-	args := []string{j.input, fmt.Sprint(j.argument)}
+	args := []string{"--input", j.spell(j.input), fmt.Sprint("--tag=", j.tag)}
+	args = append(args, "--regions", strings.Join(j.regions, ","))
 	for _, o := range j.outputs {
-		if j.setup.Has("output-args") {
-			args = append(args, o.URL())
+		if j.setup.Has("output-args") && o.kind != "db" {
+			args = append(args, "--output", j.spell(o.URL()))
 		}
 	}
 	return args
 }
 
 func (j *job) declare(p *process) *engine.Job {
-	job := engine.NewJob(j.name)
-	if j.compacts && j.options.Has("narrow") {
+	job := engine.NewJob(j.name + strings.Repeat("-new", j.renamed))
+	if j.declared {
+		job.IgnoreFlags("tag")
+	}
+	switch {
+	case j.name != compactJob:
+		rows := j.compute(job, p)
+		for _, o := range j.outputs {
+			j.write(rows, o, p.callerFor(o))
+		}
+	case j.options.Has("narrow"):
 		writeDirectory(j, jsonio.Read[narrowRow](job, j.input), j.upstream)
-		return job
-	}
-	if j.compacts && j.wide {
+	case j.wide:
 		writeDirectory(j, jsonio.Read[wideRow](job, j.input), j.upstream)
-		return job
+	default:
+		writeDirectory(j, jsonio.Read[backend.Row](job, j.input), j.upstream)
 	}
-	rows := j.read(job)
-	stamps := isRepaired(j.setup) && !j.compacts
-	if stamps {
-		rows = engine.Map(rows, func(r oracle.Row) oracle.Row { return oracle.WithCode(r, j.code) })
-	}
+	return job
+}
+
+func (j *job) compute(job *engine.Job, p *process) engine.Dataset[backend.Row] {
+	rows := engine.Map(j.read(job), func(r backend.Row) backend.Row {
+		r.Origin, r.Code = r.Try, j.code
+		if j.setup.Has("equal") && j.upstream == nil {
+			r.ID += j.night * filesPerNight * recordsPerFile
+			r.File += j.night * filesPerNight
+		}
+		return r
+	})
 	if j.setup.Has("checkpoint") && j.name == mainJob {
 		rows = engine.Checkpoint(rows, "rows", "1")
 	}
 	if j.setup.Has("shuffle") {
 		rows = engine.Repartition(rows, 2)
 	}
-	rows = engine.Filter(rows, func(r oracle.Row) bool {
+	try, run := p.stamp(job.Submitted())
+	rows = engine.Filter(rows, func(r backend.Row) bool {
+		p.noteRow()
 		if j.options.Has("bug") {
 			panic("a bug")
 		}
-		p.noteRow()
-		return j.keeps(r)
+		return j.selects(r.Region) && !j.dropsRecord(r.Seen().Record)
 	})
-	if stamps {
-		stamp := p.stamper(job.Submitted())
-		rows = engine.Filter(engine.Map(rows, stamp), j.codeKeeps)
-	}
-	for _, o := range j.outputs {
-		j.write(rows, o, p.callerFor(o))
-	}
-	return job
+	return engine.Map(rows, func(r backend.Row) backend.Row {
+		r.Try, r.Run = try, run
+		return r
+	})
 }
 
-// codeKeeps is a filter that comes and goes with deploys: every third version of the main job drops a region.
-func (j *job) codeKeeps(r oracle.Row) bool {
-	return j.code%3 != 2 || j.name != mainJob || j.setup.Has("replace") || r.Region != mainRegions[1]
-}
-
-func (j *job) read(job *engine.Job) engine.Dataset[oracle.Row] {
-	switch {
+func (j *job) read(job *engine.Job) (rows engine.Dataset[backend.Row]) {
+	switch input := j.spell(j.input); {
 	case j.upstream != nil && slices.Contains(tableKinds, j.upstream.kind):
-		return delta.Read[oracle.Row](job, j.input, delta.OnlyNewRows())
+		return delta.Read[backend.Row](job, input, delta.OnlyNewRows())
 	case j.onlyNew:
-		return jsonio.ReadWith[oracle.Row](job, j.input, source.OnlyNewFiles())
+		rows = jsonio.ReadWith[backend.Row](job, input, source.OnlyNewFiles())
 	default:
-		return jsonio.Read[oracle.Row](job, j.input)
+		rows = jsonio.Read[backend.Row](job, input)
 	}
+	if j.declared && j.setup.Has("equal") && j.upstream == nil {
+		engine.AllowEqualFiles(rows)
+	}
+	if j.lookup == "" {
+		return rows
+	}
+	lookup := jsonio.Read[backend.Row](job, j.lookup) // its row is in no region
+	if j.declared {
+		engine.AllowRereading(lookup)
+	}
+	return engine.Union(rows, lookup)
 }
 
-func (j *job) write(rows engine.Dataset[oracle.Row], o *output, call backend.Caller) {
-	replaces := j.setup.Has("replace")
+func (j *job) write(rows engine.Dataset[backend.Row], o *output, call backend.Caller) {
 	switch to := o.Output.(type) {
 	case backend.Directory:
 		if j.wide {
@@ -148,38 +182,40 @@ func (j *job) write(rows engine.Dataset[oracle.Row], o *output, call backend.Cal
 		}
 	case backend.Table:
 		options := []sink.Option{delta.Create(), sink.By("region")}
-		if replaces && j.setup.Has("partitioned") {
+		if j.replaces && j.setup.Has("partitioned") {
 			options = append(options, delta.ReplacePartitions())
-		} else if replaces {
+		} else if j.replaces {
 			options = append(options, sink.Replace())
 		}
-		delta.Write(rows, to.URL(), options...)
+		delta.Write(rows, j.spell(to.URL()), options...)
 	case *backend.Database:
 		session := backend.Session{DB: to, Call: call, Effect: connector.Appends, Rejects: j.options.Has("reject")}
-		if replaces {
+		if j.replaces {
 			session.Effect = connector.Replaces
+		} else if j.upserts() {
+			session.Effect = connector.Upserts
 		}
 		connector.Write(rows, session.Sink())
 	}
 }
 
-func widened(r oracle.Row) wideRow {
-	return wideRow{r.ID, r.Version, r.Night, r.Region, r.Note, engine.Some("web")}
+func widened(r backend.Row) wideRow {
+	return wideRow{r.ID, r.Version, r.File, r.Region, r.Origin, r.Try, r.Code, r.Run, engine.Some("web")}
 }
 
 func writeDirectory[T any](j *job, rows engine.Dataset[T], o *output) {
 	dir := o.URL()
 	var options []sink.Option
-	if o.kind == "manifest" != j.switched || o.keepsOption { // a store ignores it
+	if o.kind == "manifest" != j.switched { // a store ignores it
 		options = append(options, sink.CommitByManifest())
 	}
 	if j.setup.Has("partitioned") {
 		options = append(options, sink.By("region"))
 	}
 	switch {
-	case j.compacts:
+	case j.name == compactJob:
 		options = append(options, sink.Replace(), sink.CopyOf(dir))
-	case j.setup.Has("replace"):
+	case j.replaces:
 		options = append(options, sink.Replace())
 	case j.setup.Has("stamped"):
 		dir += rows.Job().Submitted().Format("/150405.000")
@@ -188,5 +224,5 @@ func writeDirectory[T any](j *job, rows engine.Dataset[T], o *output) {
 	default:
 		options = append(options, sink.Append())
 	}
-	jsonio.WriteWith(rows, dir, options...)
+	jsonio.WriteWith(rows, j.spell(dir), options...)
 }

@@ -2,7 +2,6 @@ package runsim
 
 import (
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 
@@ -23,20 +22,21 @@ const maxOutputs = 4
 // output is an output, with what other programs keep of it.
 type output struct {
 	backend.Output
-	kind    string
-	restore func() // of its backup; nil if there is none
-	// keepsOption says that the user has followed the advice to write it with sink.CommitByManifest.
-	keepsOption bool
-	note        string // the content of another program's file in it; empty if there is none
+	name, kind string // the name is the oracle's, and stays when it moves
+	removed    func() // tells the oracle
+	restore    func() // of its backup; nil if there is none
+	hasHistory bool   // no vacuum has removed the files of old versions
+	note       string // the content of another program's file in it; empty if there is none
 }
 
 const noteName = "/.note"
 
 var nextNote = map[string]string{"": "first", "first": "second", "second": ""}
 
-func (w *world) newOutput(kind string) *output {
-	o := &output{kind: kind}
-	tree := backend.Tree{Volume: w.disk, Name: fmt.Sprintf("out/%d-%s", len(w.outputs), kind)}
+func (w *world) newOutput(kind, parent string) *output {
+	o := &output{name: fmt.Sprintf("%d-%s", len(w.outputs), kind), kind: kind, hasHistory: true}
+	o.removed = w.model.Backup(o.name)
+	tree := &backend.Tree{Volume: w.disk, Name: parent + "/" + o.name}
 	if kind == "store" || kind == "table" {
 		tree.Volume = w.bucket
 	}
@@ -57,13 +57,22 @@ func (o *output) directory() (backend.Directory, bool) {
 	return d, ok
 }
 
-func (o *output) rows() []oracle.Stored {
+func (o *output) rows() []oracle.Row {
 	rows, _ := o.Rows() //nolint:errcheck // observe reports it
-	return oracle.Unstamp(rows)
+	return rows
+}
+
+func (o *output) rowsOf(r *run) []oracle.Row {
+	return slices.DeleteFunc(o.rows(), func(row oracle.Row) bool { return row.Run != r.name })
+}
+
+func (o *output) isStateless() bool {
+	db, ok := o.Output.(*backend.Database)
+	return ok && !db.HasState()
 }
 
 // contains reports whether a path, a URL or a key leads into the output.
-func (o *output) contains(name string) bool { return strings.Contains(name, path.Base(o.URL())) }
+func (o *output) contains(name string) bool { return strings.Contains(name, o.name) }
 
 // output returns the pipeline's first output of the kind that an event names, or nil.
 func (w *world) output(e script.Event) *output {
@@ -87,22 +96,20 @@ func maintenance(change func(*world, *output)) func(*world, script.Event) {
 	}
 }
 
-// hidesChanges reports whether a retry would have no means to notice a change of an output.
+// hidesChanges reports whether an output has the times of stamped runs, without which these have other outputs.
 func (w *world) hidesChanges(o *output) bool {
-	if _, isDirectory := o.directory(); isDirectory { // the times of stamped runs, which lead to all outputs, are in it
-		return w.setup.Has("stamped") && !w.setup.Has("state-dir") && len(w.pipeline.outputs) > 1
-	}
-	unfinished := slices.ContainsFunc(w.commands, func(c *command) bool { return !c.done })
-	return unfinished && w.setup.Has("replace") && w.setup.Has("resume") // such a run stores nothing in a table
+	_, isDirectory := o.directory()
+	return isDirectory && w.setup.Has("stamped") && !w.setup.Has("state-dir") && len(w.pipeline.outputs) > 1
 }
 
 func (w *world) remove(o *output) {
 	o.Remove()
-	w.reset(o)
+	o.removed()
+	o.note = ""
 }
 
 func (w *world) backUp(o *output) {
-	restore, restored := o.Backup(), w.model.Backup(o.URL())
+	restore, restored := o.Backup(), w.model.Backup(o.name)
 	o.restore = func() {
 		restore()
 		restored()
@@ -115,20 +122,22 @@ func (w *world) restore(o *output) {
 		return
 	}
 	o.restore()
-	w.reset(o)
+	o.note = o.readNote()
 }
 
+// relocate moves an output with its state, and gives the job the new address.
+func (w *world) relocate(o *output) {
+	o.Move(fmt.Sprintf("out%d/%s", w.processes, o.name))
+	o.restore = nil
+}
+
+// rollBack takes back a table's latest change, like RESTORE.
 func (w *world) rollBack(o *output) {
-	if !o.Output.(backend.Table).Rollback() {
+	if !o.hasHistory || !o.Output.(backend.Table).Rollback() {
 		w.skip()
 		return
 	}
-	w.reset(o)
-}
-
-func (w *world) reset(o *output) {
-	o.note = o.readNote()
-	w.model.Reset(o.URL(), o.rows())
+	w.report(w.model.Revert(o.name, o.rows(), false))
 }
 
 func (w *world) truncate(o *output) {
@@ -136,24 +145,38 @@ func (w *world) truncate(o *output) {
 		w.skip()
 		return
 	}
-	switch table := o.Output.(type) {
-	case backend.Table:
-		w.model.Surprise(o.URL())
-		table.Truncate()
-	case *backend.Database: // the engine can't see a connector's rows, so it can't warn
-		table.Truncate()
-	}
-	w.model.Truncate(o.URL())
+	w.unusualIf(w.isRepairing(), "truncate")
+	o.Output.(interface{ Truncate() }).Truncate()
+	w.model.Set(o.name, nil, oracle.Waived)
 }
 
-func (*world) vacuum(o *output) { o.Output.(backend.Table).Vacuum() }
+// insert adds a row of another program.
+func (w *world) insert(o *output) {
+	if table, ok := o.Output.(backend.Table); ok && !table.Exists() {
+		w.skip()
+		return
+	}
+	w.unusualIf(w.isRepairing(), "insert")
+	w.inserts++
+	o.Output.(interface{ Insert(backend.Row) }).Insert(backend.Row{ID: -w.inserts, Region: "other"})
+	w.model.Set(o.name, o.rows(), oracle.Waived)
+}
+
+// vacuum spares no recent file, unlike a real one. So it is ordinary only between runs.
+func (w *world) vacuum(o *output) {
+	w.unusualIf(w.isUnfinished(mainJob, secondJob), "vacuum")
+	o.hasHistory = o.hasHistory && !w.present.Has("old")
+	o.Output.(backend.Table).Vacuum(w.present.Has("old"))
+}
 
 func (w *world) optimize(e script.Event) {
-	if o := w.output(e); o != nil && len(o.rows()) > 0 {
-		o.Output.(backend.Table).Optimize()
-	} else {
+	o := w.output(e)
+	if o == nil || len(o.rows()) == 0 {
 		w.skip()
+		return
 	}
+	w.unusualIf(w.isRepairing(), "optimize")
+	o.Output.(backend.Table).Optimize()
 }
 
 // meddle lets another program create its file in a directory, then replace it, and then delete it.
@@ -182,19 +205,20 @@ func (o *output) readNote() string {
 
 func (o *output) checkNote() *oracle.Violation {
 	if note := o.readNote(); note != o.note {
-		return &oracle.Violation{Kind: oracle.Undone, Place: o.URL(), Detail: fmt.Sprintf("%q, want %q", note, o.note)}
+		return &oracle.Violation{Kind: "undone", Detail: fmt.Sprintf("%s has %q, want %q", o.name, note, o.note)}
 	}
 	return nil
 }
 
+// checkStrays looks for parts that were never committed. Fletch ignores them, but other readers may not.
 func (w *world) checkStrays() {
-	// A backup, or an abandonment that has not reached an output, may leave parts where no job writes any more.
-	if w.setup.Has("fresh") && w.happened("restore", "unreachable") {
+	// These may leave a part after the last clean-up, or where no job writes any more.
+	if w.happened("power-cut", "delay", "freeze", "stall", "restore", "relocate", "abandon") {
 		return
 	}
 	for _, o := range w.pipeline.outputs {
 		if d, ok := o.directory(); ok && w.violation == nil && len(d.Strays()) > 0 {
-			w.report(&oracle.Violation{Kind: oracle.Stray, Place: o.URL(), Detail: d.Strays()[0]})
+			w.report(&oracle.Violation{Kind: "stray", Detail: d.Strays()[0]})
 		}
 	}
 }

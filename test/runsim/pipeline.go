@@ -8,41 +8,49 @@ import (
 
 // pipeline is what the team has deployed.
 type pipeline struct {
-	outputs  []*output
-	mart     *output // of the downstream job
-	build    int     // the version of the code
-	argument int     // one that does not affect the rows
-	switched bool    // directories on the disk have the other protocol
-	wide     bool    // directories get one more column
+	outputs []*output
+	mart    *output // of the downstream job
+
+	code     int      // its version
+	drops    []string // the regions that the main job's code drops
+	renamed  int      // how often the main job was
+	declared bool     // the code has AllowRereading, AllowEqualFiles and IgnoreFlags, as far as they are true
+	switched bool     // directories on the disk have the other protocol
+	wide     bool     // directories get one more column
+
+	tag       int // an argument that selects no rows
+	selection int // an argument that does: an index in selections
+	respelled bool
 }
 
-func (p pipeline) sameCommand(other pipeline) bool {
-	return p.argument == other.argument && slices.Equal(p.outputs, other.outputs)
-}
+var selections = [][]string{mainRegions, mainRegions[:1], mainRegions[1:]}
 
-// traits are the options of a script's first line, besides its outputs: see docs/internals/run-simulator.md. The
-// condition of each refers only to those before it.
+// traits are the options of a script's first line, besides its outputs. Without any, named runs append the new files of
+// one directory. The condition of each refers only to those before it.
 var traits = []trait{
-	{"repairs", 0, nil},
-	{"daily", 4, nil},
-	{"replace", 4, lacks("daily")},
-	{"dated", 20, readsNewFiles},
-	{"full-load", 15, readsOneInbox},
-	{"fresh", 3, has("daily")},
-	{"stamped", 8, has("fresh")},
-	{"unnamed", 3, mayBeUnnamed},
-	{"resume", 3, has("unnamed")},
-	{"state-dir", 5, nil},
-	{"checkpoint", 4, nil},
-	{"partitioned", 3, nil},
-	{"shuffle", 4, nil},
+	{"daily", 4, nil},                                  // a run reads all of its night's directory
+	{"replace", 6, nil},                                // it replaces the outputs
+	{"dated", 8, readsNewFiles},                        // it appends the new files of its night's directory
+	{"full-load", 15, readsOneInbox},                   // the first run lacks OnlyNewFiles
+	{"fresh", 4, both(has("daily"), lacks("replace"))}, // each run creates its own directories
+	{"stamped", 8, has("fresh")},                       // whose names come from job.Submitted
+	{"upsert", 12, lacks("replace", "dated", "fresh", "full-load")},
+	{"equal", 6, both(readsByNight, lacks("upsert"))}, // each night's files have the same content
+	{"lookup", 6, nil},                                // the job also reads a lookup table
+	{"declared", 3, nil},                              // see pipeline.declared
+	{"unnamed", 3, lacks("full-load", "fresh")},       // there is no --id
+	{"resume", 3, has("unnamed")},                     // a retry has --resume
+	{"state-dir", 5, nil},                             // there is --checkpoints
+	{"checkpoint", 5, nil},
+	{"partitioned", 4, nil}, // sink.By, and ReplacePartitions
+	{"shuffle", 6, nil},     // two tasks write
 	{"remote-input", 3, nil},
-	{"output-args", 2, nil},
+	{"output-args", 2, nil}, // the arguments name the outputs
 }
 
 type trait struct {
 	name    string
-	oneIn   int // of the generated pipelines to which it applies; zero if it is never drawn
+	oneIn   int // of the generated pipelines to which it applies
 	applies condition
 }
 
@@ -69,74 +77,140 @@ func lacks(allOf ...string) condition {
 	return func(setup script.Event) bool { return !has(allOf...)(setup) }
 }
 
+func both(a, b condition) condition {
+	return func(setup script.Event) bool { return a(setup) && b(setup) }
+}
+
 var (
 	readsNewFiles  = lacks("daily", "replace")
 	readsOneInbox  = lacks("daily", "replace", "dated")
 	readsByNight   = has("daily", "dated")
 	appendsInPlace = lacks("replace", "fresh")
-	isRepaired     = has("repairs")
+	appendsBlindly = both(both(has("daily"), has("unnamed")), lacks("replace")) // a retry looks like a new run
+	appendsByName  = both(has("daily"), lacks("replace", "unnamed"))
 )
 
-// mayBeUnnamed reports whether retries are safe without names, and repairs can tell the runs apart.
-func mayBeUnnamed(setup script.Event) bool {
-	return lacks("daily", "full-load")(setup) && (!isRepaired(setup) || readsNewFiles(setup))
+// findsCopies reports whether all runs of a pipeline must notice a file that is delivered again.
+func findsCopies(setup script.Event) bool {
+	return lacks("full-load", "fresh", "equal")(setup) && (readsNewFiles(setup) || appendsByName(setup))
+}
+
+// mayStop reports whether a pipeline may stop by its nature.
+func mayStop(setup script.Event) bool {
+	needsDeclaration := setup.Has("equal") || setup.Has("lookup") && appendsByName(setup)
+	upsertsLate := both(has("upsert"), has("daily"))(setup)
+	return needsDeclaration && !setup.Has("declared") || upsertsLate || setup.Has("full-load")
+}
+
+// suitsRedos reports whether all outputs record the runs of a pipeline, and none overwrites a part of another.
+func suitsRedos(setup script.Event) bool {
+	overwrites := setup.Has("upsert") || setup.Has("replace") && setup.Has("partitioned")
+	return !overwrites && (!setup.Has("unnamed") || readsNewFiles(setup))
 }
 
 // setUp plays a script's first line, which also begins the first night.
 func (w *world) setUp(e script.Event) {
-	w.supplier = supplier{volume: w.disk, root: "in"}
+	w.supplier = supplier{volume: w.disk, root: "in", counts: map[int64]int64{}, copied: map[copyOf]bool{}}
 	if e.Has("remote-input") {
 		w.supplier.volume = w.bucket
 	}
-	if isRepaired(e) {
-		w.owners, w.scheduler.AfterCommit = map[string]*command{}, w.observe
-	}
+	w.unusualIf(mayStop(e), "pipeline")
+	w.pipeline.declared = e.Has("declared")
 	w.addOutput(e)
-	w.pipeline.mart = w.newOutput("mart")
+	w.pipeline.mart = w.newOutput("mart", "out")
+	if e.Has("lookup") {
+		w.changeLookup(nil)
+	}
 	w.night(nil)
 }
 
+// addOutput can put an output inside the input.
 func (w *world) addOutput(e script.Event) {
-	if len(w.pipeline.outputs) >= maxOutputs || w.swapsOutputs("drop-output") {
+	if len(w.pipeline.outputs) >= maxOutputs {
 		w.skip()
 		return
 	}
+	parent, before := "out", w.pipeline.outputs
+	if e.Has("inside") {
+		parent = w.supplier.root
+	}
 	for _, kind := range e {
 		if slices.Contains(outputKinds, kind) {
-			w.pipeline.outputs = append(slices.Clip(w.pipeline.outputs), w.newOutput(kind))
+			w.pipeline.outputs = append(slices.Clip(w.pipeline.outputs), w.newOutput(kind, parent))
 		}
 	}
-	w.pipeline.build++
+	w.pipeline.code++
+	if before != nil {
+		w.undos = append(w.undos, func() { w.pipeline.outputs = before })
+	}
 }
 
 func (w *world) dropOutput(e script.Event) {
 	outputs := w.pipeline.outputs
 	i := slices.Index(outputs, w.output(e))
-	if i < 0 || len(outputs) == 1 || w.swapsOutputs("add-output") {
+	if i < 0 || len(outputs) == 1 {
 		w.skip()
 		return
 	}
-	w.pipeline.outputs = slices.Concat(outputs[:i], outputs[i+1:])
-	w.pipeline.build++
+	w.paused, w.pipeline.outputs = outputs, slices.Concat(outputs[:i], outputs[i+1:])
+	w.pipeline.code++
 }
 
-// swapsOutputs reports whether a full load would have both gained and lost an output. Its name then means another run.
-func (w *world) swapsOutputs(opposite string) bool {
-	return has("daily", "full-load")(w.setup) && w.happened(opposite)
+// restartOutput gives the job the outputs that it had before one was dropped.
+func (w *world) restartOutput(script.Event) {
+	if w.paused == nil {
+		w.skip()
+		return
+	}
+	w.pipeline.outputs, w.paused = w.paused, nil
+	w.pipeline.code++
 }
 
-func (w *world) deploy(script.Event) { w.pipeline.build++ }
+func (w *world) deploy(e script.Event) {
+	w.pipeline.code++
+	switch {
+	case e.Has("drops-all"):
+		w.pipeline.drops = mainRegions
+	case e.Has("drops-some"):
+		w.pipeline.drops = mainRegions[1:]
+	default:
+		w.pipeline.drops = nil
+	}
+}
+
+// respell writes the paths of the input and the outputs in another way.
+func (w *world) respell(script.Event) { w.pipeline.respelled = !w.pipeline.respelled }
+
+func (w *world) changeArgument(script.Event) {
+	w.unusualIf(!w.setup.Has("declared"), "argument")
+	w.pipeline.tag++
+	w.undos = append(w.undos, func() { w.pipeline.tag-- })
+}
+
+func (w *world) changeSelection(script.Event) {
+	before := w.pipeline.selection
+	w.pipeline.selection = (before + 1) % len(selections)
+	w.undos = append(w.undos, func() { w.pipeline.selection = before })
+}
+
+func (w *world) rename(script.Event) {
+	w.pipeline.renamed++
+	w.pipeline.code++
+	w.undos = append(w.undos, func() { w.pipeline.renamed-- })
+}
 
 // switchProtocol adds sink.CommitByManifest to the outputs that lack it, and removes it from the others.
 func (w *world) switchProtocol(script.Event) {
-	w.pipeline.switched = !w.pipeline.switched
-	w.pipeline.build++
+	toggle := func() {
+		w.pipeline.switched = !w.pipeline.switched
+		w.pipeline.code++
+	}
+	toggle()
+	w.undos = append(w.undos, toggle)
 }
-
-func (w *world) changeArgument(script.Event) { w.pipeline.argument++ }
 
 func (w *world) widen(script.Event) {
 	w.drain()
 	w.pipeline.wide = true
-	w.pipeline.build++
+	w.pipeline.code++
 }

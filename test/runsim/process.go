@@ -3,18 +3,16 @@ package runsim
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"hash/crc32"
-	"log/slog"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"fletch/engine"
+	"fletch/fault"
 	"fletch/internal/base/sys/vfs"
 	"fletch/internal/base/sys/vfs/memfs"
 	"fletch/local"
@@ -22,6 +20,7 @@ import (
 	"fletch/test/runsim/internal/backend"
 	"fletch/test/runsim/internal/oracle"
 	"fletch/test/runsim/internal/sched"
+	"fletch/test/runsim/internal/script"
 )
 
 // leaseTerm is shorter than sched.FaultTime, and a job takes long enough to renew it.
@@ -36,7 +35,6 @@ type process struct {
 	job     *job
 	config  local.Config
 	try     *oracle.Try // nil for a tool
-	hadRun  bool        // an output had rows of its run when it started
 
 	unreachable *output // may be nil
 
@@ -45,47 +43,101 @@ type process struct {
 	fs    vfs.FS
 
 	mu       sync.Mutex // serialises what the goroutines of the job report
-	computed bool       // a row has passed its code
+	computed bool       // a row has reached its code
 	report   report.Job
 	err      error
 }
 
 // try starts a process, and waits until it has ended, or is frozen or stalled. It returns its error, if it has one.
-func (w *world) try(in invocation) error {
-	j := w.jobFor(in)
+func (w *world) try(c *command, with pipeline, options script.Event) error {
+	j := w.jobFor(c, with, options)
 	if j == nil {
-		in.done = true
+		c.done = true
 		return nil
 	}
-	w.observe()
 	w.tries++
-	alone := w.scheduler.Idle()
-	p := w.newProcess(in, j)
-	p.try = w.model.Start(p.describe())
-	p.hadRun = slices.ContainsFunc(j.outputs, func(o *output) bool { return w.model.HasRun(o.URL(), in.name) })
-	if p.try.Limited {
-		p.config.MaxNewFiles = 1
+	p := w.newProcess(c, j)
+	p.config.Resume = w.resumes(c)
+	if c.run == "" || c.id == "" && !p.config.Resume {
+		c.run = fmt.Sprint(cmp.Or(c.id, c.job), ".", p.number)
 	}
-	in.begin(in.pipeline)
+	isRetry := c.args != nil && (c.id != "" || p.config.Resume)
+	w.unusualIf(isRetry && !slices.Equal(c.args, j.args()), "argument") // that is another command
+	w.unusualIf(c.redoes != nil && (j.options.Has("reject") || !c.redoes.first.done), "redo")
+	c.last, c.args = with, j.args()
+	c.done, w.resumable = false, nil
+	w.noteConflicts(c)
+	p.name, p.try = c.run+p.flags(), w.model.Start(w.describe(c, j))
 	p.start(p)
-	in.doubtful = in.doubtful || p.self.Hit()
-	if alone {
-		p.checkStop()
-	}
 	return p.err
 }
 
-func (w *world) newProcess(in invocation, j *job) *process {
+// noteConflicts permits stops if a command is ordinary, but does not go with what else has happened.
+func (w *world) noteConflicts(c *command) {
+	switch {
+	case c.redoes != nil:
+		isReplaced := w.setup.Has("replace") && !w.hasOnly(c.redoes)
+		w.unusualIf(!suitsRedos(w.setup) || isReplaced || w.happened(obstaclesToRedos...), "redo")
+	case c.job == mainJob && appendsBlindly(w.setup):
+		w.unusualIf(w.happened("reject") || slices.ContainsFunc(w.facts, isFault), "retry")
+	case c.job == secondJob:
+		w.unusualIf(w.isRepairing(), secondJob) // its commit may outdate what that has staged
+	case c.job == downstreamJob:
+		w.unusualIf(w.happened(obstaclesToReaders...), downstreamJob)
+	case c.job == compactJob:
+		lags := len(w.pipeline.mart.rows()) < len(w.outputs[0].rows()) || w.isUnfinished(downstreamJob)
+		w.unusualIf(w.happened(downstreamJob) && lags || w.isRepairing(), compactJob)
+	}
+}
+
+// The ordinary events after which a redo, or a job that reads an output, may stop.
+var (
+	obstaclesToRedos   = []string{"expire", compactJob, "optimize", "truncate", "insert", downstreamJob}
+	obstaclesToReaders = []string{"redo", "truncate", "old"}
+)
+
+func (w *world) newProcess(c *command, j *job) *process {
 	w.processes++
-	p := &process{world: w, number: w.processes, name: in.run(), command: in.command, job: j}
-	p.configure(in)
+	p := &process{world: w, number: w.processes, command: c, job: j}
+	p.config = local.Config{
+		Parallelism: 1,
+		MemoryBytes: 256 << 20,
+		TempDir:     fmt.Sprint(w.temp, "/", p.number),
+		Lease:       leaseTerm,
+		RunID:       c.id,
+		Recompute:   j.options.Has("recompute") && !c.repairs(),
+		Adopt:       j.options.Has("adopt"),
+		Reread:      j.options.Has("reread"),
+		Redo:        c.redoes != nil,
+		Rebuild:     c.redoes == nil && c.mode == rebuild,
+	}
+	if j.isLimited() {
+		p.config.MaxNewFiles = 1
+	}
+	if c.job == mainJob && has("state-dir", "resume")(w.setup) {
+		p.config.Checkpoints = w.disk.URL(fmt.Sprint(".state", w.startsOver))
+	}
+	id := backend.Identity{Namespace: "host", Started: p.number, Build: fmt.Sprint(j.code, j.options.Has("bug"))}
+	if j.options.Has("pod") || !w.scheduler.Idle() {
+		id.Namespace = fmt.Sprint("pod", p.number)
+	}
+	p.mount = w.disk.Mount(p.call, p.config.TempDir)
+	p.fs = backend.WithProc(p.mount, id)
 	return p
 }
 
-func (p *process) describe() oracle.Command {
-	c := p.job.describe(p.name)
-	c.Name, c.Repair = p.config.RunID, p.command.repair
-	return c
+// flags returns those that the log shows.
+func (p *process) flags() (text string) {
+	c := p.config
+	for _, flag := range []struct {
+		name  string
+		isSet bool
+	}{{"resume", c.Resume}, {"redo", c.Redo}, {"rebuild", c.Rebuild}, {"adopt", c.Adopt}, {"reread", c.Reread}} {
+		if flag.isSet {
+			text += " --" + flag.name
+		}
+	}
+	return text
 }
 
 // start runs the process, or a tool that embeds it, until it has ended, or is frozen or stalled.
@@ -95,51 +147,11 @@ func (p *process) start(program sched.Program) {
 	// The seed does not depend on other events, so that removing them changes little.
 	seed := uint64(crc32.ChecksumIEEE([]byte(p.job.options.String())))
 	if !w.scheduler.Wait(w.scheduler.Start(program, fault, seed)) {
-		w.report(&oracle.Violation{Kind: oracle.Hung})
+		w.report(&oracle.Violation{Kind: "hung", Detail: "a command does not end"})
 	}
 	if p.self.Hit() {
 		w.faultsHit++
 	}
-	w.observe()
-}
-
-// checkStop requires that a command which asks for a flag has written no rows, except those of an earlier run.
-func (p *process) checkStop() {
-	asks := p.err != nil && strings.Contains(p.err.Error(), "once with --")
-	finishes := strings.Contains(strings.Join(p.report.Warnings, "\n"), "whose data is from")
-	if asks && !finishes && p.computed && p.try.Wrote() {
-		p.world.report(&oracle.Violation{Kind: oracle.Late, Detail: p.err.Error()})
-	}
-}
-
-func (p *process) configure(in invocation) {
-	w := p.world
-	p.config = local.Config{
-		Parallelism: 1,
-		MemoryBytes: 256 << 20,
-		TempDir:     fmt.Sprint(w.temp, "/", p.number),
-		Lease:       leaseTerm,
-		Resume:      in.job == mainJob && w.setup.Has("resume") && len(in.versions) > 0,
-		Recompute:   in.options.Has("recompute"),
-		Adopt:       in.options.Has("adopt"),
-		Reread:      in.options.Has("reread"),
-		Redo:        in.repair == oracle.Redo,
-		Rebuild:     in.repair == oracle.Rebuild,
-		Checkpoints: in.checkpoints,
-		Log:         slog.New(warnings{slog.DiscardHandler, p}),
-	}
-	if w.isNamed(in.job) || in.repair != "" || in.retries != nil {
-		p.config.RunID = in.name
-	}
-	if in.job == mainJob && has("state-dir", "resume")(w.setup) {
-		p.config.Checkpoints = w.disk.URL(".state")
-	}
-	id := backend.Identity{Namespace: "host", Started: p.number, Build: fmt.Sprint(in.build, in.options.Has("bug"))}
-	if in.options.Has("pod") || !w.scheduler.Idle() {
-		id.Namespace = fmt.Sprint("pod", p.number)
-	}
-	p.mount = w.disk.Mount(p.call, p.config.TempDir)
-	p.fs = backend.WithProc(p.mount, id)
 }
 
 func (p *process) call(c sched.Call, perform func() error) error {
@@ -159,25 +171,27 @@ func (p *process) callerFor(o *output) backend.Caller {
 	return p.call
 }
 
-// stamper returns the function with which a job that has some time stamps its rows.
-func (p *process) stamper(submitted time.Time) func(oracle.Row) oracle.Row {
-	var batch *oracle.Batch
-	if p.try != nil {
-		batch = p.try.Declare(submitted)
-		p.world.owners[batch.Run] = cmp.Or(p.world.owners[batch.Run], p.command)
+// stamp returns the try and the run that a job with some time adds to its rows. The first run with a time keeps it.
+func (p *process) stamp(submitted time.Time) (try int, name string) {
+	if p.try == nil {
+		return 0, ""
 	}
-	return func(r oracle.Row) oracle.Row {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		return batch.Add(r, p.job.codeKeeps(r))
+	w, c, id := p.world, p.command, submitted.UTC().Format("20060102T150405.000000Z")
+	if w.runAt[id] == nil {
+		w.runAt[id] = cmp.Or(c.redoes, &run{name: p.try.Run, id: cmp.Or(c.id, id), first: c})
+		w.runs = append(w.runs, w.runAt[id])
 	}
+	return p.try.Number, w.runAt[id].name
 }
 
 // noteRow is called by the job's code for each row.
 func (p *process) noteRow() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.computed = p.computed || p.self.Alive()
+	if p.self.Alive() {
+		p.computed = true
+		p.world.model.Compute(p.try)
+	}
 }
 
 func (p *process) Enter() (leave func()) {
@@ -201,99 +215,54 @@ func (p *process) main(ctx context.Context, self *sched.Process, use func(contex
 	p.err = err
 }
 
-func (p *process) exit() {
+func (p *process) Ended(killed bool) {
+	w, c := p.world, p.command
+	switch outcome := p.exit(killed); {
+	case outcome == "succeeds":
+		c.done = true
+		w.report(w.model.Succeed(p.try))
+	case outcome == "stops":
+		w.lastStop = p.err.Error()
+		w.report(w.model.Stop(p.try))
+	case p.computed:
+		p.try.Doomed = p.job.options.Has("bug")
+		if p.number == w.processes {
+			w.resumable = c
+		}
+	}
+	if c.job == compactJob && !killed {
+		w.noteConflicts(c)
+	}
+}
+
+// exit cleans up after a process, and returns which of the expectations it has met.
+func (p *process) exit(killed bool) (outcome string) {
 	p.mount.Exit()
 	if err := os.RemoveAll(p.config.TempDir); err != nil {
 		p.world.t.Error(err)
 	}
-}
-
-func (p *process) Ended(killed bool) {
-	w := p.world
-	p.exit()
-	if p.computed {
-		w.supplier.maybeRead = w.supplier.newest()
+	switch {
+	case killed:
+		outcome = "fails"
+		p.logf("is killed")
+	case p.err == nil:
+		outcome = "succeeds"
+		p.logf("succeeds %q", append(p.report.Warnings, p.report.Notes...))
+	case fault.IsStop(p.err):
+		outcome = "stops"
+		p.logf("stops: %v", p.err)
+	default:
+		outcome = "fails"
+		p.logf("fails: %v", p.err)
 	}
-	p.try.End(p.computed)
-	defer p.checkExpectation(killed)
-	if killed {
-		p.logf("killed")
-		return
+	p.world.observe()
+	if e := p.job.options; has(expectations...)(e) && !e.Has(outcome) {
+		p.world.report(&oracle.Violation{Kind: "unexpected", Detail: e.String()})
 	}
-	p.command.warnings = strings.Join(p.report.Warnings, "\n")
-	for _, text := range p.report.Warnings {
-		p.warn(text)
-	}
-	for _, text := range p.report.Notes {
-		p.logf("note: %s", text)
-		p.try.Print(text)
-	}
-	if p.err == nil && p.resumedOlderRun() {
-		p.err = errors.New("the user sees from the warning that this was an older run")
-	}
-	if p.err != nil {
-		p.logf("failed: %v", p.err)
-		p.try.Print(p.err.Error())
-		p.checkMessage(p.err.Error())
-		if p.command.repair != "" {
-			p.checkRefusal()
-		}
-		return
-	}
-	p.logf("succeeded")
-	p.command.done = true
-	w.observe()
-	w.report(p.try.Succeed())
-}
-
-var ageOfResumedRun = regexp.MustCompile(`an earlier run, whose data is from (\S+)`)
-
-// resumedOlderRun reports whether --resume has warned that it continues the run of an earlier command. It may do so
-// only if faults have kept both that run's success and this one's beginning from being recorded.
-func (p *process) resumedOlderRun() bool {
-	if !p.config.Resume || p.try.Incremental || !p.command.doubtful {
-		return false
-	}
-	match := ageOfResumedRun.FindStringSubmatch(strings.Join(p.report.Warnings, "\n"))
-	return match != nil && match[1] < p.command.began.Format(time.RFC3339) &&
-		slices.ContainsFunc(p.world.commands, func(c *command) bool { return c.done && c.doubtful })
-}
-
-func (p *process) checkExpectation(killed bool) {
-	succeeded := p.err == nil && !killed
-	if e := p.job.options; e.Has("succeeds") && !succeeded || e.Has("stops") && succeeded {
-		p.world.report(&oracle.Violation{Kind: oracle.Unexpected, Detail: e.String()})
-	}
-}
-
-func (p *process) warn(text string) {
-	p.logf("warning: %s", text)
-	p.checkMessage(text)
-	if p.try != nil {
-		p.world.report(p.try.Warn(text))
-	}
+	return outcome
 }
 
 func (p *process) logf(format string, args ...any) {
 	text, _, _ := strings.Cut(fmt.Sprintf(format, args...), "\n\n") // a stack trace may follow
-	p.world.logf("  p%d (%s) %s", p.number, p.name, text)
+	p.world.logf("  p%d (%s) %s", p.number, p.name, strings.TrimSuffix(text, " []"))
 }
-
-// warnings is a log that passes on the warnings of a living process.
-type warnings struct {
-	slog.Handler
-	process *process
-}
-
-func (h warnings) Enabled(_ context.Context, level slog.Level) bool {
-	return level >= slog.LevelWarn && h.process.self.Alive()
-}
-
-func (h warnings) Handle(_ context.Context, r slog.Record) error {
-	h.process.mu.Lock()
-	defer h.process.mu.Unlock()
-	h.process.warn(r.Message)
-	return nil
-}
-
-func (h warnings) WithAttrs([]slog.Attr) slog.Handler { return h }

@@ -19,77 +19,93 @@ func jobOf(e script.Event) string {
 	return mainJob
 }
 
-// chosen returns the run that an event means: the latest, or one that is back=N before it, counting in a circle.
-func chosen(e script.Event, runs []string) string {
+// chosen returns the index of the run that an event means: the one with its id=ID, or else the latest, or one that is
+// back=N before that, counting in a circle. It is -1 if there is none.
+func chosen(e script.Event, ids []string) int {
+	if id := e.Value("id"); id != "" || len(ids) == 0 {
+		return slices.Index(ids, id)
+	}
 	back, _ := strconv.ParseUint(e.Value("back"), 10, 16) //nolint:errcheck // zero by default
-	return runs[len(runs)-1-int(back)%len(runs)]
+	return len(ids) - 1 - int(back)%len(ids)
 }
 
-// redo plays one try of a redo. A user knows the names of runs, and has to look up the others.
+// redo plays one try of a redo.
 func (w *world) redo(e script.Event) {
-	job := jobOf(e)
-	var runs []string
-	for _, c := range w.commands {
-		if c.job == job && w.isNamed(job) && c.repair != oracle.Redo && w.owners[c.name] != nil {
-			runs = append(runs, c.name)
-		}
+	runs := w.committedRuns(jobOf(e))
+	var ids []string
+	for _, r := range runs {
+		ids = append(ids, r.id)
 	}
-	if !w.isNamed(job) {
-		runs = w.listRuns(job)
-	}
-	if len(runs) == 0 {
+	i := chosen(e, ids)
+	if i < 0 || !w.mayRepairWith(e) {
 		w.skip()
 		return
 	}
-	w.tryOnce(w.repairOf(chosen(e, runs), oracle.Redo), e)
+	w.tryOnce(w.redoOf(runs[i]), e)
 }
 
-// repairOf returns the command that redoes a run, or repeats a rebuild.
-func (w *world) repairOf(run string, repair oracle.Repair) *command {
+// mayRepairWith reports whether the options of a repair are true. --adopt says that what it can't find is gone.
+func (w *world) mayRepairWith(e script.Event) bool {
+	return !e.Has("adopt") || !w.happened("gzip", "archive", "remount", "copy")
+}
+
+// committedRuns returns the runs of a job of which an output has rows, and the named ones that have succeeded.
+func (w *world) committedRuns(job string) (runs []*run) {
+	var rows []oracle.Row
+	for _, o := range append(slices.Clip(w.pipeline.outputs), w.pipeline.mart) {
+		rows = append(rows, o.rows()...)
+	}
+	for _, r := range w.runs {
+		hasRows := slices.ContainsFunc(rows, func(row oracle.Row) bool { return row.Run == r.name })
+		isListed := slices.ContainsFunc(runs, func(other *run) bool { return other.name == r.name })
+		if r.first.job == job && !isListed && (hasRows || r.first.id != "" && r.first.done) {
+			runs = append(runs, r)
+		}
+	}
+	return runs
+}
+
+// hasOnly reports whether a run is the latest of its job, and no output has rows of another one.
+func (w *world) hasOnly(r *run) bool {
+	return r.name == w.runs[len(w.runs)-1].name && !slices.ContainsFunc(w.pipeline.outputs, func(o *output) bool {
+		return len(o.rowsOf(r)) < len(o.rows())
+	})
+}
+
+// redoOf returns the unfinished redo of a run, or a new one.
+func (w *world) redoOf(r *run) *command {
 	for _, c := range w.commands {
-		if c.repair == repair && c.name == run && !c.done {
+		if c.redoes == r && !c.done {
 			return c
 		}
 	}
-	owner := w.ownerOf(run)
-	c := &command{job: owner.job, night: owner.night, name: run, repair: repair}
-	w.commands = append(w.commands, c)
-	return c
-}
-
-// ownerOf returns the first command of a run that Fletch has named.
-func (w *world) ownerOf(run string) *command {
-	if w.owners[run] == nil {
-		w.report(&oracle.Violation{Kind: oracle.Untrue, Detail: "there was no run " + run})
-		return w.commands[0]
-	}
-	return w.owners[run]
+	return w.add(&command{job: r.first.job, night: r.first.night, mode: r.first.mode, id: r.id, redoes: r})
 }
 
 // rebuild plays one try of a rebuild.
 func (w *world) rebuild(e script.Event) {
-	if c := w.rebuildOf(jobOf(e)); c != nil {
-		w.tryOnce(c, e)
-	} else {
+	if !w.mayRebuild(jobOf(e)) || !w.mayRepairWith(e) {
 		w.skip()
+		return
 	}
+	w.tryOnce(w.rebuildOf(jobOf(e)), e)
 }
 
-// rebuildOf returns the unfinished rebuild of a job, or a new one. It is nil if the job has no position yet.
+// mayRebuild reports whether a job is incremental. With equal files, it needs the night, and can't read them all.
+func (w *world) mayRebuild(job string) bool {
+	return w.hasTried(job) && (job != mainJob || readsNewFiles(w.setup) && !w.setup.Has("equal"))
+}
+
+// rebuildOf returns the unfinished rebuild of a job, or a new one.
 func (w *world) rebuildOf(job string) *command {
 	for _, c := range w.commands {
-		if c.repair == oracle.Rebuild && c.job == job && !c.done {
+		if c.mode == rebuild && c.redoes == nil && c.job == job && !c.done {
 			return c
 		}
 	}
-	c := &command{job: job, night: w.supplier.night, name: fmt.Sprint("all", len(w.commands)), repair: oracle.Rebuild}
-	if j := w.jobFor(w.invoke(c, nil)); j == nil || !j.onlyNew || !w.hasRun(job) {
-		return nil
-	}
-	w.commands = append(w.commands, c)
-	return c
+	return w.add(&command{job: job, night: w.supplier.night, mode: rebuild, id: fmt.Sprint("all", len(w.commands))})
 }
 
-func (w *world) hasRun(job string) bool {
+func (w *world) hasTried(job string) bool {
 	return slices.ContainsFunc(w.commands, func(c *command) bool { return c.job == job })
 }

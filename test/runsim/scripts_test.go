@@ -52,14 +52,14 @@ func TestInvalidScripts(t *testing.T) {
 	for text, want := range map[string]string{
 		"run":                                   "begins with a pipeline",
 		"pipeline daily":                        "has an output",
-		"pipeline daily unnamed dir":            "unnamed does not apply",
+		"pipeline full-load unnamed dir":        "unnamed does not apply",
 		"pipeline dir\nrnu":                     "unexpected verb",
 		"pipeline replace dir\ngzip":            "does not apply to this pipeline",
 		"pipeline dir\nvacuum dir":              "dir does not apply",
 		"pipeline dir\nremove":                  "name a kind of output",
 		"pipeline dir\nrun kill=3":              "kill=COMMIT+CALLS",
 		"pipeline dir\nrun kill=1+0 freeze=1+0": "give one fault",
-		"pipeline dir\nfinish advice=pray":      "the advice is none of",
+		"pipeline dir\nfinish remedy=pray":      "the remedy is none of",
 	} {
 		if err := validate(script.Parse(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", text, err, want)

@@ -14,41 +14,29 @@ import (
 // tool runs a command of the group "fletch runs". It implements sched.Program.
 type tool struct {
 	*process
-	use       func(context.Context, *engine.Job) error
-	succeeded func()
+	use func(context.Context, *engine.Job) error
 }
 
-// newTool returns a tool with the job of an invocation and the flag --id, or nil if there is no such job.
-func (w *world) newTool(in invocation, name, id string) *tool {
-	j := w.jobFor(in)
+// newTool returns a tool with the job of a command and the flag --id, or nil if there is no such job.
+func (w *world) newTool(c *command, options script.Event, name, id string) *tool {
+	j := w.jobFor(c, w.pipeline, options)
 	if j == nil {
 		return nil
 	}
-	t := &tool{process: w.newProcess(in, j), succeeded: func() {}}
+	t := &tool{process: w.newProcess(c, j)}
 	t.name, t.config.RunID = name, id
+	t.config.Redo, t.config.Rebuild = false, false
 	return t
 }
 
 func (t *tool) Main(ctx context.Context, self *sched.Process) { t.main(ctx, self, t.use) }
 
-func (t *tool) Ended(killed bool) {
-	t.exit()
-	switch {
-	case killed:
-		t.logf("killed")
-	case t.err != nil:
-		t.logf("failed: %v", t.err)
-		t.checkMessage(t.err.Error())
-	default:
-		t.succeeded()
-	}
-	t.checkExpectation(killed)
-}
+func (t *tool) Ended(killed bool) { t.exit(killed) }
 
-// listRuns returns the IDs of a job's runs, the oldest first: all, or those in some states.
-func (w *world) listRuns(job string, states ...report.RunState) (ids []string) {
-	t := w.newTool(w.invoke(&command{job: job, night: w.supplier.night}, script.Event{"list", "succeeds"}), "list", "")
-	if t == nil || !w.hasRun(job) {
+// unfinishedRuns returns the IDs of the runs of a job that Fletch lists as not ended, the oldest first.
+func (w *world) unfinishedRuns(job string) (ids []string) {
+	t := w.newTool(&command{job: job, night: w.supplier.night}, nil, "list", "")
+	if t == nil || !w.hasTried(job) {
 		return nil
 	}
 	var list report.Runs
@@ -57,11 +45,49 @@ func (w *world) listRuns(job string, states ...report.RunState) (ids []string) {
 		return err
 	}
 	t.start(t)
+	states := []report.RunState{report.RunUnfinished, report.RunFailed, report.RunRunning}
 	for _, r := range list.Runs {
-		if r.Job == job && (len(states) == 0 || slices.Contains(states, r.State)) {
-			t.logf("%s %s", r.RunID, r.State)
+		if r.Job == list.Job && slices.Contains(states, r.State) {
 			ids = append(ids, r.RunID)
 		}
 	}
 	return ids
+}
+
+// abandon plays one try to give up a run that has not succeeded. An output among the options is unreachable.
+func (w *world) abandon(e script.Event) {
+	ids := w.unfinishedRuns(jobOf(e))
+	i := chosen(e, ids)
+	if i < 0 {
+		w.skip()
+		return
+	}
+	if e.Has("overlap") {
+		w.scheduler.Thaw()
+	}
+	w.abandonRun(jobOf(e), ids[i], e)
+}
+
+// abandonRun gives up a run, which its user then no longer repeats. Without an id, it removes what no run accounts for.
+func (w *world) abandonRun(job, id string, options script.Event) {
+	first := &command{job: job, night: w.supplier.night}
+	for _, r := range w.runs {
+		if r.id == id {
+			first = r.first
+		}
+	}
+	t := w.newTool(first, options, "abandon "+id, id)
+	if t == nil {
+		return
+	}
+	t.unreachable = w.output(options)
+	t.use = func(ctx context.Context, job *engine.Job) error {
+		_, err := local.Abandon(ctx, job, t.config, func(string) bool { return true })
+		for _, c := range w.commands {
+			c.done = c.done || err == nil && (c == first || id != "" && c.id == id)
+		}
+		return err
+	}
+	w.model.Unusual()
+	t.start(t)
 }

@@ -37,13 +37,15 @@ func validateEvent(e, setup script.Event, first bool) error {
 			return fmt.Errorf("%s does not apply: the options here are %v", word, options)
 		}
 	}
-	switch advice := e.Value("advice"); {
+	switch remedy := e.Value("remedy"); {
 	case !v.applies.holds(setup):
 		return errors.New("it does not apply to this pipeline")
 	case v.outputs != nil && !has(v.outputs...)(e):
 		return fmt.Errorf("name a kind of output: %v", v.outputs)
-	case advice != "" && !slices.Contains(remedyNames(), advice):
-		return fmt.Errorf("the advice is none of %v", remedyNames())
+	case remedy != "" && !slices.Contains(remedyNames, remedy):
+		return fmt.Errorf("the remedy is none of %v", remedyNames)
+	case setup.Has("upsert") && has(slices.Concat(directoryKinds, tableKinds)...)(e):
+		return errors.New("only a db upserts")
 	}
 	_, err := faultOf(e)
 	return err
@@ -52,14 +54,10 @@ func validateEvent(e, setup script.Event, first bool) error {
 func (v verb) allOptions() []string {
 	options := slices.Concat(v.outputs, v.options)
 	if v.starts {
-		options = slices.Concat(options, tryOptions, []string{"succeeds", "stops"})
+		options = slices.Concat(options, tryOptions, assertions, expectations)
 		for _, kind := range sched.Kinds {
 			options = append(options, string(kind))
 		}
-	}
-	if v.repairs {
-		options = slices.DeleteFunc(options, func(option string) bool { return option == "recompute" })
-		options = append(options, otherJobs...)
 	}
 	return options
 }

@@ -1,7 +1,6 @@
 package runsim
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"runtime/debug"
@@ -27,13 +26,21 @@ type world struct {
 	supplier supplier
 	outputs  []*output // all that were ever used
 	pipeline pipeline
-	commands []*command          // one for each run, in the order of their first tries
-	owners   map[string]*command // the first of each run, by its --id; only with the trait "repairs"
+	paused   []*output // the pipeline's outputs before one was dropped; may be nil
+	inserts  int64     // by other programs, so far
+	undos    []func()  // of the changes to the input, the code and the arguments, the latest last
+
+	commands   []*command // in the order of their first tries
+	resumable  *command   // the latest, if it has failed after it has begun to compute
+	runs       []*run     // the oldest first
+	runAt      map[string]*run
+	lastStop   string // its message, for the test of advice
+	remedy     string // the one that the user tries first
+	startsOver int    // how often the user has taken new outputs
 
 	result
 	present     script.Event
-	factsBefore int               // that event
-	omission    *oracle.Violation // the first one
+	factsBefore int // that event
 }
 
 // player plays scripts.
@@ -51,15 +58,22 @@ const eventPause = time.Second
 // play plays a valid script up to its first violation. If there is none, the pipeline has to recover afterwards.
 func (p player) play(s script.Script) result {
 	defer watch(s).Stop()
+	w := p.begin(s)
+	w.recover()
+	w.scheduler.KillAll()
+	return w.result
+}
+
+// begin plays the events of a script.
+func (p player) begin(s script.Script) *world {
 	w := &world{player: p, scheduler: sched.New(p.t, p.trace), model: oracle.New(), setup: s[0]}
+	w.runAt = map[string]*run{}
 	w.disk, w.bucket = backend.NewDisk(w.scheduler.Now), backend.NewBucket()
+	w.scheduler.AfterCommit = w.observe
 	for _, e := range s {
 		w.event(e)
 	}
-	w.recover()
-	w.scheduler.KillAll()
-	w.violation = cmp.Or(w.violation, w.omission)
-	return w.result
+	return w
 }
 
 // blockedAfter is thousands of times as long as a history takes.
@@ -74,7 +88,7 @@ func watch(s script.Script) *time.Timer {
 }
 
 // shrink returns a short script that ends in the same kind of violation.
-func (p player) shrink(s script.Script, kind oracle.Kind) script.Script {
+func (p player) shrink(s script.Script, kind string) script.Script {
 	return script.Shrink(s, func(shorter script.Script) bool {
 		if validate(shorter) != nil {
 			return false
@@ -105,19 +119,13 @@ func (w *world) recover() {
 		return
 	}
 	w.logf("# recovery")
-	w.record(script.Event{"finish"})
 	w.drain()
 	w.finish(nil)
 	w.night(nil)
 	for _, job := range []string{mainJob, secondJob, siblingJob, downstreamJob} {
-		if job == mainJob || w.happened(job) {
-			c := w.commandFor(job, w.supplier.night)
-			w.insist(w.invoke(c, nil), "")
-			w.closeGaps(c)
+		if w.violation == nil && (job == mainJob || w.happened(job)) {
+			w.insist(w.commandFor(job, w.supplier.night))
 		}
-	}
-	if w.happened(compactJob) {
-		w.compactAll()
 	}
 	w.checkStrays()
 }
@@ -125,9 +133,8 @@ func (w *world) recover() {
 // drain waits until no process is left.
 func (w *world) drain() {
 	if !w.scheduler.Drain() {
-		w.report(&oracle.Violation{Kind: oracle.Hung})
+		w.report(&oracle.Violation{Kind: "hung", Detail: "a command does not end"})
 	}
-	w.observe()
 }
 
 // observe shows all outputs to the oracle.
@@ -135,30 +142,23 @@ func (w *world) observe() {
 	for _, o := range w.outputs {
 		rows, err := o.Rows()
 		if err != nil {
-			w.report(&oracle.Violation{Kind: oracle.Corrupt, Place: o.URL(), Detail: err.Error()})
+			w.report(&oracle.Violation{Kind: "corrupt", Detail: err.Error()})
 		}
-		w.report(w.model.Observe(o.URL(), oracle.Unstamp(rows)))
+		w.report(w.model.Observe(o.name, rows))
 		if w.scheduler.Idle() {
 			w.report(o.checkNote())
 		}
 	}
 }
 
-// report records a violation, which may be nil. The history goes on after an omission, in search of wrong rows.
+// report records a violation, which may be nil.
 func (w *world) report(v *oracle.Violation) {
-	if v == nil {
-		return
-	}
-	w.logf("VIOLATION: %v", v)
-	if v.Kind.IsOmission() {
-		w.omission = cmp.Or(w.omission, v)
-	} else {
-		w.violation = cmp.Or(w.violation, v)
+	if v != nil && w.violation == nil {
+		w.logf("VIOLATION: %s: %s", v.Kind, v.Detail)
+		w.violation = v
 	}
 }
 
 func (w *world) logf(format string, args ...any) {
-	if w.violation == nil {
-		fmt.Fprintf(w.log, format+"\n", args...)
-	}
+	fmt.Fprintf(w.log, format+"\n", args...)
 }

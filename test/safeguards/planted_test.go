@@ -11,7 +11,6 @@ import (
 
 const (
 	simulator = "test/runsim.TestHistories"
-	repairs   = "test/runsim.TestRepairs"
 	// overtaken is for races whose window is too short for random histories.
 	overtaken = "test/runsim.TestOvertakenAtEachCall"
 )
@@ -43,26 +42,26 @@ var planted = []file{
 		{"a rebuilt input is read again", `case «lineage.Rebuilt» &&`, "false", simulator},
 	}},
 	{"internal/driver/commit/decide/repair.go", []safeguard{
-		{"a redo has the present time", `if «d.Target.Submitted != g.Submitted» {`, "false", repairs},
-		{"a redo commits the rows of old code", `«o.Code != d.spec.Code»,`, "false", repairs},
+		{"a redo has the present time", `if «d.Target.Submitted != g.Submitted» {`, "false", simulator},
+		{"a redo commits the rows of old code", `«o.Code != d.spec.Code»,`, "false", simulator},
 	}},
 	{"internal/driver/commit/repair/consumed.go", []safeguard{
-		{"a repair goes on without an input", `«c.gone = append(c.gone, r)»`, skipped, repairs},
+		{"a repair goes on without an input", `«c.gone = append(c.gone, r)»`, skipped, simulator},
 	}},
 	{"internal/driver/commit/repair/rebuild.go", []safeguard{
-		{"a rebuild removes the rows of another job", `; «other != ""» {`, "false", repairs},
+		{"a rebuild removes the rows of another job", `; «other != ""» {`, "false", simulator},
 	}},
 	{"internal/driver/commit/steps/list_revisions.go", []safeguard{
-		{"a reader of a table misses a redo", `«len(t.Revisions) == 0» ||`, "true", repairs},
+		{"a reader of a table misses a redo", `«len(t.Revisions) == 0» ||`, "true", simulator},
 	}},
 	{"internal/driver/commit/steps/abandon.go", []safeguard{
-		{"an abandoned run stays staged", `«a.discard(ctx, n, o.ID)»`, "nil", repairs},
+		{"an abandoned run stays staged", `«a.discard(ctx, n, o.ID)»`, "nil", simulator},
 	}},
 	{"internal/driver/commit/decide/gaps.go", []safeguard{
-		{"a gap is not named", `if «d.fills(n, gap)»`, "true", repairs},
+		{"a gap is not named", `if «d.fills(n, gap)»`, "true", simulator},
 	}},
 	{"format/internal/tablesink/removal.go", []safeguard{
-		{"a redo leaves the old rows in a table", `if !r.All && «len(r.Files) == 0» {`, "true", repairs},
+		{"a redo leaves the old rows in a table", `if !r.All && «len(r.Files) == 0» {`, "true", simulator},
 	}},
 	{"internal/base/files/ledger/position.go", []safeguard{
 		{"two jobs share a position", `p.IsNew && «len(readers) > 0» {`, "false", simulator},
@@ -154,10 +153,10 @@ func TestSimulatorFindsPlantedFaults(t *testing.T) {
 	}
 	simulate := func(t *testing.T, with test, fault string) (string, error) {
 		t.Parallel()
-		return b.run(t.Context(), with, fault, "-histories=1500", "-repairs=1500", "-test.timeout=30m")
+		return b.run(t.Context(), with, fault, "-histories=4000", "-test.timeout=30m")
 	}
 	t.Run("none", func(t *testing.T) {
-		if out, err := simulate(t, test{"test/runsim", "Test(Histories|Repairs|OvertakenAtEachCall)"}, ""); err != nil {
+		if out, err := simulate(t, test{"test/runsim", "Test(Histories|OvertakenAtEachCall)"}, ""); err != nil {
 			t.Errorf("%v\n%s", err, out)
 		}
 	})

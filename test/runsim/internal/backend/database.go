@@ -2,6 +2,7 @@ package backend
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"iter"
@@ -17,14 +18,15 @@ import (
 type Database struct {
 	name      string
 	rows      []taggedRow
-	staged    map[stage][]oracle.Row
+	staged    map[stage][]Row
 	committed map[string]bool // by ID
 	values    map[string][]byte
+	upserted  map[string]int // how many rows of each run have been written over
 }
 
 // taggedRow is a row with the column that names its run.
 type taggedRow struct {
-	oracle.Row
+	Row
 	run string
 }
 
@@ -32,30 +34,28 @@ type stage struct{ id, attempt string }
 
 // NewDatabase returns an empty database.
 func NewDatabase(name string) *Database {
-	return &Database{name, nil, map[stage][]oracle.Row{}, map[string]bool{}, map[string][]byte{}}
+	return &Database{name, nil, map[stage][]Row{}, map[string]bool{}, map[string][]byte{}, map[string]int{}}
 }
 
 // URL implements Output.
 func (d *Database) URL() string { return "database " + d.name }
 
 // Rows implements Output.
-func (d *Database) Rows() (rows []oracle.Stored, _ error) {
+func (d *Database) Rows() (rows []oracle.Row, _ error) {
 	for _, r := range d.rows {
-		rows = append(rows, oracle.Stored{Row: r.Row})
+		rows = append(rows, r.Seen())
 	}
 	return rows, nil
 }
 
-// AllRows implements Output.
-func (d *Database) AllRows() []oracle.Stored {
-	rows := must(d.Rows())
-	for _, staged := range d.staged {
-		for _, r := range staged {
-			rows = append(rows, oracle.Stored{Row: r})
-		}
-	}
-	return rows
-}
+// HasState reports whether Fletch has stored anything in it.
+func (d *Database) HasState() bool { return len(d.values) > 0 }
+
+// Move implements Output.
+func (d *Database) Move(name string) { d.name = name }
+
+// Insert adds a row of another program, which has a negative ID.
+func (d *Database) Insert(r Row) { d.rows = append(d.rows, taggedRow{Row: r}) }
 
 // Remove implements Output.
 func (d *Database) Remove() { *d = *NewDatabase(d.name) }
@@ -70,7 +70,10 @@ func (d *Database) Backup() (restore func()) {
 }
 
 func (d *Database) clone() Database {
-	return Database{d.name, slices.Clone(d.rows), maps.Clone(d.staged), maps.Clone(d.committed), maps.Clone(d.values)}
+	return Database{
+		d.name, slices.Clone(d.rows), maps.Clone(d.staged), maps.Clone(d.committed), maps.Clone(d.values),
+		maps.Clone(d.upserted),
+	}
 }
 
 // Session is a process's connection to a database.
@@ -82,8 +85,8 @@ type Session struct {
 }
 
 // Sink returns a connector that makes one transaction in each function.
-func (s Session) Sink() connector.Sink[oracle.Row, string] {
-	return connector.Sink[oracle.Row, string]{
+func (s Session) Sink() connector.Sink[Row, string] {
+	return connector.Sink[Row, string]{
 		Name:       s.DB.URL(),
 		Effect:     s.Effect,
 		Write:      s.write,
@@ -96,7 +99,7 @@ func (s Session) Sink() connector.Sink[oracle.Row, string] {
 	}
 }
 
-func (s Session) write(ctx context.Context, id, attempt string, records iter.Seq[oracle.Row]) (string, error) {
+func (s Session) write(ctx context.Context, id, attempt string, records iter.Seq[Row]) (string, error) {
 	rows := slices.Collect(records)
 	return attempt, update(ctx, s.Call, sched.Call{Name: "db.Write", Target: attempt}, func() error {
 		s.DB.staged[stage{id, attempt}] = rows
@@ -130,21 +133,30 @@ func (s Session) checkRedo(ctx context.Context, _ string, _ []string, redo conne
 // remaining returns the rows that stay in a commit. redo is nil unless that is a repair.
 func (s Session) remaining(redo *connector.Redo) ([]taggedRow, error) {
 	if s.Effect == connector.Replaces || redo != nil && redo.All {
+		if redo != nil && !redo.ErasesOthers && s.DB.hasOthers(redo) {
+			return nil, connector.Permanent(errors.New("it has rows of other programs"))
+		}
 		return nil, nil
 	}
 	if redo == nil {
 		return s.DB.rows, nil
 	}
 	rest := slices.DeleteFunc(slices.Clone(s.DB.rows), func(r taggedRow) bool { return r.run == redo.Run })
-	if int64(len(s.DB.rows)-len(rest)) != redo.Records {
+	if int64(len(s.DB.rows)-len(rest)+s.DB.upserted[redo.Run]) != redo.Records {
 		return nil, connector.Permanent(errors.New("some of the run's rows were deleted"))
 	}
 	return rest, nil
 }
 
+// hasOthers reports whether any row is another program's.
+func (d *Database) hasOthers(redo *connector.Redo) bool {
+	isInserted := func(r taggedRow) bool { return r.ID < 0 }
+	return redo.All && int64(len(d.rows)) > redo.Records || slices.ContainsFunc(d.rows, isInserted)
+}
+
 func (s Session) cleanup(ctx context.Context, id string) error {
 	return update(ctx, s.Call, sched.Call{Name: "db.Cleanup", Target: id}, func() error {
-		maps.DeleteFunc(s.DB.staged, func(at stage, _ []oracle.Row) bool { return at.id == id })
+		maps.DeleteFunc(s.DB.staged, func(at stage, _ []Row) bool { return at.id == id })
 		delete(s.DB.committed, id)
 		return nil
 	})
@@ -192,6 +204,33 @@ func (s Session) insert(id string, attempts []string, c connector.Change) error 
 	if err != nil {
 		return err
 	}
-	s.DB.rows, s.DB.committed[id] = append(rest, added...), true
+	s.DB.committed[id] = true
+	if s.Effect != connector.Upserts {
+		s.DB.rows = append(rest, added...)
+		return nil
+	}
+	s.DB.rows = rest
+	s.DB.upsert(added, c.Redo)
 	return nil
+}
+
+// upsert keeps, of the added rows with one ID, that of the latest file.
+func (d *Database) upsert(added []taggedRow, redo *connector.Redo) {
+	var later []string
+	if redo != nil {
+		later = redo.Later
+		delete(d.upserted, redo.Run)
+	}
+	slices.SortStableFunc(added, func(a, b taggedRow) int { return cmp.Compare(a.File, b.File) })
+	for _, r := range added {
+		switch i := slices.IndexFunc(d.rows, func(old taggedRow) bool { return old.ID == r.ID }); {
+		case i < 0:
+			d.rows = append(d.rows, r)
+		case slices.Contains(later, d.rows[i].run):
+			d.upserted[r.run]++
+		default:
+			d.upserted[d.rows[i].run]++
+			d.rows[i] = r
+		}
+	}
 }

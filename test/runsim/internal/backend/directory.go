@@ -13,10 +13,15 @@ import (
 
 const manifestName = "_SUCCESS"
 
+type partRow struct {
+	Row
+	Channel string
+}
+
 type partList struct{ Parts []struct{ Name string } }
 
 var (
-	decodePart     = memoized(ofOneHistory, decodeJSONLines[oracle.Stored])
+	decodePart     = memoized(ofOneHistory, decodeJSONLines[partRow])
 	decodeManifest = memoized(ofOneHistory, func(content []byte) (m partList, err error) {
 		err = json.Unmarshal(content, &m)
 		return m, err
@@ -24,10 +29,10 @@ var (
 )
 
 // Directory is an output of JSON Lines files, or the parent of several. It implements Output.
-type Directory struct{ Tree }
+type Directory struct{ *Tree }
 
 // Rows returns the rows of the parts that the manifests name.
-func (d Directory) Rows() (rows []oracle.Stored, _ error) {
+func (d Directory) Rows() (rows []oracle.Row, _ error) {
 	files := d.Volume.Files(d.Name)
 	parts, err := committedParts(files)
 	if err != nil {
@@ -40,8 +45,10 @@ func (d Directory) Rows() (rows []oracle.Stored, _ error) {
 		}
 		_, partition, _ := strings.Cut(path.Dir(part), "/region=")
 		for _, r := range stored {
-			r.File, r.Region = d.Volume.URL(part), cmp.Or(r.Region, partition)
-			rows = append(rows, r)
+			row := r.Seen()
+			row.Region = cmp.Or(r.Region, partition)
+			row.Wide = r.Channel != ""
+			rows = append(rows, row)
 		}
 	}
 	return rows, nil

@@ -6,6 +6,8 @@ import (
 	"context"
 	"encoding/json"
 	"os"
+	"path/filepath"
+	"strconv"
 
 	"fletch/engine"
 	"fletch/format/parquetio"
@@ -32,8 +34,13 @@ func Gzip(content []byte) []byte {
 
 // record is a row in a table's data file, which lacks the partition column.
 type record struct {
-	ID, Version, Night int64
-	Note               string
+	ID      int64  `fletch:"id"`
+	Version int64  `fletch:"version"`
+	File    int64  `fletch:"file"`
+	Origin  int    `fletch:"origin"`
+	Try     int    `fletch:"try"`
+	Code    int    `fletch:"code"`
+	Run     string `fletch:"run"`
 }
 
 // memoized returns a decoder that remembers its results, which callers must not change. The oracle reads the same files
@@ -76,4 +83,14 @@ var decodeParquet = memoized(ofManyHistories, func(content []byte) ([]record, er
 	must(f.Write(content))
 	check(f.Close())
 	return local.Collect(context.Background(), parquetio.Read[record](engine.NewJob("decode"), f.Name()))
+})
+
+// encodeParquet makes a file with one record from its ID, in decimal.
+var encodeParquet = memoized(ofManyHistories, func(id []byte) ([]byte, error) {
+	dir := must(os.MkdirTemp("", "runsim-"))
+	defer func() { check(os.RemoveAll(dir)) }()
+	job := engine.NewJob("encode")
+	parquetio.Write(engine.FromSlice(job, []record{{ID: must(strconv.ParseInt(string(id), 10, 64))}}), dir+"/out")
+	must(local.Run(context.Background(), job, local.Config{}))
+	return os.ReadFile(must(filepath.Glob(dir + "/out/*.parquet"))[0])
 })

@@ -2,7 +2,6 @@ package backend
 
 import (
 	"maps"
-	"path"
 	"slices"
 	"strings"
 
@@ -14,9 +13,9 @@ type Output interface {
 	// URL returns the name that a job uses.
 	URL() string
 	// Rows returns the rows that a reader sees.
-	Rows() ([]oracle.Stored, error)
-	// AllRows returns the notes of all rows that it stores, committed or not, in any order.
-	AllRows() []oracle.Stored
+	Rows() ([]oracle.Row, error)
+	// Move gives the output, with all that Fletch has stored in it, another address.
+	Move(name string)
 	// Remove removes the output, with all that Fletch has stored in it.
 	Remove()
 	// Backup copies all of that, and returns a function that puts the copy in its place.
@@ -30,31 +29,23 @@ type Tree struct {
 }
 
 // URL implements Output.
-func (t Tree) URL() string { return t.Volume.URL(t.Name) }
+func (t *Tree) URL() string { return t.Volume.URL(t.Name) }
 
-// AllRows implements Output. On a disk, parts are staged beside their directory.
-func (t Tree) AllRows() (rows []oracle.Stored) {
-	for name, f := range t.Volume.Files(path.Dir(t.Name)) {
-		switch {
-		case !strings.Contains(name, path.Base(t.Name)):
-		case strings.Contains(name, ".jsonl"):
-			part, _ := decodePart(f.Content) //nolint:errcheck // a crash may have cut it off
-			rows = append(rows, part...)
-		case path.Ext(name) == ".parquet" && !strings.Contains(name, "/_delta_log/"):
-			records, _ := decodeParquet(f.Content) //nolint:errcheck // likewise
-			for _, r := range records {
-				rows = append(rows, oracle.Stored{Note: r.Note})
-			}
-		}
+// Move implements Output.
+func (t *Tree) Move(name string) {
+	files := t.Volume.Files(t.Name)
+	t.Remove()
+	for _, old := range sortedKeys(files) {
+		t.Volume.Put(name+strings.TrimPrefix(old, t.Name), files[old])
 	}
-	return rows
+	t.Name = name
 }
 
 // Remove implements Output.
-func (t Tree) Remove() { t.Volume.Remove(t.Name) }
+func (t *Tree) Remove() { t.Volume.Remove(t.Name) }
 
 // Backup implements Output.
-func (t Tree) Backup() (restore func()) {
+func (t *Tree) Backup() (restore func()) {
 	files := t.Volume.Files(t.Name)
 	return func() {
 		t.Remove()

@@ -13,7 +13,7 @@ import (
 )
 
 // Table is a Delta Lake table, as another engine reads and maintains it. It implements Output.
-type Table struct{ Tree }
+type Table struct{ *Tree }
 
 // action is a line of the table's log.
 type action struct {
@@ -81,7 +81,7 @@ func latest(versions []snapshot) snapshot {
 }
 
 // Rows implements Output.
-func (t Table) Rows() (rows []oracle.Stored, _ error) {
+func (t Table) Rows() (rows []oracle.Row, _ error) {
 	files := t.Volume.Files(t.Name)
 	versions, err := t.versions(files)
 	live := latest(versions)
@@ -92,11 +92,23 @@ func (t Table) Rows() (rows []oracle.Stored, _ error) {
 		}
 		for _, r := range records {
 			region := live[name].PartitionValues["region"]
-			row := oracle.Row{ID: r.ID, Version: r.Version, Night: r.Night, Region: region, Note: r.Note}
-			rows = append(rows, oracle.Stored{Row: row})
+			rows = append(rows, Row{r.ID, r.Version, r.File, region, r.Origin, r.Try, r.Code, r.Run}.Seen())
 		}
 	}
 	return rows, err
+}
+
+// Exists reports whether the table has been created.
+func (t Table) Exists() bool { return len(must(t.versions(t.Volume.Files(t.Name)))) > 0 }
+
+// Insert adds a row, of which only the ID and the region are set.
+func (t Table) Insert(r Row) {
+	content := must(encodeParquet(fmt.Append(nil, r.ID)))
+	name := fmt.Sprintf("inserted%d.parquet", r.ID)
+	t.Volume.Put(t.Name+"/"+name, File{Content: content})
+	next := latest(must(t.versions(t.Volume.Files(t.Name))))
+	next[name] = dataFile{Path: name, Size: int64(len(content)), PartitionValues: map[string]string{"region": r.Region}}
+	t.commit(commitInfo{Operation: "WRITE"}, next)
 }
 
 // Truncate deletes all rows.
@@ -127,10 +139,14 @@ func (t Table) Optimize() {
 	t.commit(commitInfo{Operation: "OPTIMIZE"}, next)
 }
 
-// Vacuum removes the files that no version names, even hidden ones, as Trino does.
-func (t Table) Vacuum() {
+// Vacuum removes the files that no version names, even hidden ones, as Trino does. It may remove old versions too.
+func (t Table) Vacuum(onlyLatest bool) {
 	files := t.Volume.Files(t.Name)
-	for _, version := range must(t.versions(files)) {
+	kept := must(t.versions(files))
+	if onlyLatest {
+		kept = []snapshot{latest(kept)}
+	}
+	for _, version := range kept {
 		for name := range version {
 			delete(files, t.Name+"/"+name)
 		}

@@ -1,255 +1,397 @@
-// Package oracle says which rows the outputs of a pipeline must have. It imports nothing of Fletch, and knows only what
-// a user can see: the rows of inputs and outputs, when commands start and end, and what they print.
+// Package oracle says which rows the outputs of a pipeline must have. It imports nothing of Fletch, and sees only
+// events, exit codes and rows, but no message.
 //
-// At all times:
-//
-//  1. An output has each record at most once, and only rows that some command was asked to copy there.
-//  2. A row stays in an output. A run that replaces the output may drop it if it has left the source. Until a run that
-//     owed it has succeeded, so may a run that began before it arrived, and a power cut.
-//  3. A row that another program has deleted stays deleted.
-//
-// When a command has succeeded:
-//
-//  4. Each output has the rows that were in the source for the whole run, from its first try on.
-//  5. A retry also has the rows that arrived since. If it leaves them out, it names their files. If files were
-//     rewritten before any try could decide to commit, it leaves out nothing.
-//  6. A replaced output or partition has no row that had left the source before the run.
-//  7. It has warned about a surprise in an output that it has added to, and about nothing but the permitted things.
-//
-// The user can give up rows with --adopt or --recompute, but only those whose files Fletch has named. A limit
-// of new files applies to the command's run, and to one that it resumes with a new listing.
-//
-// In a history with repairs, each row bears the Stamp of a Batch, and the model sees the outputs after each commit:
-//
-//  8. A commit adds all rows of one batch. No batch lands after it was refused or abandoned.
-//  9. A redo removes all rows of its run in that commit, and a rebuild all of its job. They remove no others, and no
-//     newer ones. Only a rebuild brings back deleted rows.
-//  10. A repair has read each record that it removes, unless the job upstream has withdrawn it. If several runs
-//     have read what a redo upstream has replaced, all but the last one may leave it out, with a warning.
-//  11. After a repair has succeeded, each output has what its code makes of the present contents of its inputs.
-//  12. After a downstream job has succeeded, it has no rows that a repair upstream had replaced.
-//  13. What an abandonment reports is true, and nothing of its run stays staged in the outputs that it has reached.
-//  14. Later runs may leave out what an abandoned run has committed to other outputs. They then name that run.
+//  1. An output changes only by a commit, which adds all rows of one run, and doubles none.
+//  2. Only a replacement, an upsert or a repair removes rows: none of a later run, and none that it can't restore.
+//  3. After a success, each output has the job's result for what was delivered before the run began, and nothing
+//     outdated. The outputs agree. A run that has succeeded writes nothing more.
+//  4. A stop commits nothing but a run that an earlier try has decided, and follows an unusual event.
 package oracle
 
 import (
 	"cmp"
-	"maps"
+	"fmt"
 	"slices"
 )
 
-// Row is a version of a record. Jobs copy rows unchanged, apart from their stamps.
+// Record is a version of a record in a source.
+type Record struct {
+	ID, Version int64 // each file of a job that upserts has a record with the ID 0
+	File        int64 // the delivery, whatever its name is now
+	Region      string
+	Origin      int // the Try of the upstream row that it is, or zero
+}
+
+// Row is a record in an output. The rows of inputs and of other programs have no stamp.
 type Row struct {
-	ID      int64  `fletch:"id" json:"id"`
-	Version int64  `fletch:"version" json:"version"` // rises when the supplier corrects the record
-	Night   int64  `fletch:"night" json:"night"`
-	Region  string `fletch:"region" json:"region"`
-	Note    string `fletch:"note" json:"note"`
+	Record
+	Stamp
 }
 
-// Stored is a row in a file. The file is empty in a table or a database.
-type Stored struct {
-	Row
-	File    string
-	Channel string // a column that only some versions of a job write
-	// Stamp is that of the job which has written it here, and Upstream the one that it had in that job's source.
-	Stamp, Upstream Stamp
+// Stamp is the same for all rows that one try computes for one run.
+type Stamp struct {
+	Try, Code int
+	Run       string
+	Wide      bool // the row has a column that only some versions of the code write
 }
 
-// Model follows the inputs, outputs and runs of one pipeline.
+// What becomes of the rows of a record that has left its source: its fate.
+const (
+	Expired   = iota + 1 // they stay
+	Withdrawn            // they are outdated
+	Waived               // they may stay or go
+)
+
+// Violation is a broken rule.
+type Violation struct{ Kind, Detail string }
+
+func violation(kind, output string, r Record) *Violation {
+	return &Violation{kind, fmt.Sprintf("%s %+v", output, r)}
+}
+
+// Model follows one pipeline. Its times count its calls, from 1.
 type Model struct {
-	now    tick
-	places map[string]*place
-	runs   map[string]*run
-	tries  []*Try
-
-	batches      []*Batch
-	owners       map[string]*Try // the first with each job.Submitted
-	abandonments []*Abandonment
+	now, unusual int    // the present time, and that of the latest unusual event
+	tries        []*Try // by number; the first stands for other programs
+	places       map[string]*place
 }
 
-// tick orders the calls of a model. The first is 1.
-type tick int
-
-// place is an input or an output.
+// place is an input or an output. An output can also be a source.
 type place struct {
-	name      string
-	stored    map[Row]Stored // the present rows
-	appeared  map[Row]tick   // the last time for each row that was ever there
-	left      map[Row]tick   // of the rows that are gone
-	rewritten map[Row]tick   // when their files last changed
-	reported  map[Row]bool   // a run that owed them has succeeded
-	deleted   map[Row]bool   // by another program
-	givenUp   map[Row]bool   // by the user
-
-	surprise tick // when it last had one: see Surprise
-	warned   bool // about that
-
-	dropped       map[Row]bool    // by the code of the present batches
-	withdrawn     map[int64]bool  // the records that an output has lost at some time
-	repaired      map[int]tick    // when repairs have removed batches, by number
-	redone        map[string]bool // the runs whose redos have succeeded, since it was last removed or restored
-	keepsOutdated tick            // when the user last chose to keep rows that were repaired upstream
+	state
+	history        []state       // the latest last
+	durable, reset int           // the first of them that a power cut may go back to; when it last went back
+	landed         map[Stamp]int // when commits did
+	offers         map[Record]offer
+	copies         map[int64]int // the most rows that it has had with each ID
 }
+
+// state is what a backup of an output has. Its slices never change.
+type state struct {
+	rows, ghosts []Row    // ghosts count as written, but were deleted or upserted over
+	undone       []Row    // rows that a table's own restore has taken back
+	succeeded    []string // runs
+}
+
+// offer says since when a source has had a record. It still has it if the other fields are zero.
+type offer struct{ from, until, fate int }
 
 // New returns a model in which all places are empty.
-func New() *Model {
-	return &Model{places: map[string]*place{}, runs: map[string]*run{}, owners: map[string]*Try{}}
-}
+func New() *Model { return &Model{tries: []*Try{{}}, places: map[string]*place{}} }
 
-func (m *Model) tick() tick {
+func (m *Model) tick() int {
 	m.now++
 	return m.now
 }
 
 func (m *Model) place(name string) *place {
 	if m.places[name] == nil {
-		m.places[name] = &place{
-			name:      name,
-			appeared:  map[Row]tick{},
-			left:      map[Row]tick{},
-			rewritten: map[Row]tick{},
-			reported:  map[Row]bool{},
-			deleted:   map[Row]bool{},
-			givenUp:   map[Row]bool{},
-			withdrawn: map[int64]bool{},
-			repaired:  map[int]tick{},
-			redone:    map[string]bool{},
-		}
+		m.places[name] = &place{landed: map[Stamp]int{}, offers: map[Record]offer{}, copies: map[int64]int{}}
+		m.Set(name, nil, Expired)
 	}
 	return m.places[name]
 }
 
-func (p *place) has(r Row) bool {
-	_, ok := p.stored[r]
-	return ok
-}
+// Unusual records an event after which commands may stop.
+func (m *Model) Unusual() { m.unusual = m.tick() }
 
-// rows returns the present rows in order, so that the first violation is always the same.
-func (p *place) rows() []Row {
-	return slices.SortedFunc(maps.Keys(p.stored), compareRows)
-}
-
-func compareRows(a, b Row) int {
-	return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Version, b.Version))
-}
-
-// Has reports whether a place has a row, or its code has dropped it.
-func (m *Model) Has(name string, r Row) bool { return m.place(name).has(r) || m.place(name).dropped[r] }
-
-// Set records the rows of a place after a change that was not Fletch's.
-func (m *Model) Set(name string, rows []Stored) {
-	p, now, stored := m.place(name), m.tick(), map[Row]Stored{}
+// Set records the rows of an input, or of an output that another program has changed. What that has deleted is Waived.
+func (m *Model) Set(name string, rows []Row, ofTheRest int) {
+	p, now, offered := m.place(name), m.tick(), map[Record]bool{}
 	for _, r := range rows {
-		stored[r.Row] = r
-		if !p.has(r.Row) {
-			p.appeared[r.Row] = now
-			delete(p.left, r.Row)
+		r.Origin = r.Try
+		offered[r.Record], p.landed[r.Stamp] = true, cmp.Or(p.landed[r.Stamp], now)
+		p.copies[r.ID] = max(p.copies[r.ID], count(rows, r.ID))
+		if o := p.offers[r.Record]; o.from == 0 || o.fate != 0 {
+			p.offers[r.Record] = offer{from: now}
 		}
 	}
-	for r, was := range p.stored {
-		if _, stays := stored[r]; !stays {
-			if was.Stamp.Batch != 0 && !slices.ContainsFunc(rows, func(is Stored) bool { return is.ID == r.ID }) {
-				p.withdrawn[r.ID] = true
-			}
-			p.left[r] = now
-			delete(p.reported, r)
+	for r, o := range p.offers {
+		if !offered[r] && o.fate == 0 {
+			p.offers[r] = offer{o.from, now, ofTheRest}
 		}
 	}
-	p.stored = stored
-	m.setBatches(name)
+	if ofTheRest == Waived {
+		p.ghosts = slices.Concat(p.ghosts, minus(p.rows, rows))
+	}
+	p.rows = rows
+	p.history = append(p.history, p.state)
 }
 
-// Reset is Set for an output that was removed or restored. Each run owes it its own rows again.
-func (m *Model) Reset(name string, rows []Stored) {
-	p := m.place(name)
-	maps.Copy(p.givenUp, p.deleted) // the backup may be from before or after their deletion
-	clear(p.deleted)
-	clear(p.redone)
-	clear(p.repaired)                     // its readers can no longer learn of these
-	p.surprise, p.warned = m.tick(), true // a warning is permitted, but is no substitute for rows
-	m.Set(name, rows)
-}
-
-// Backup records that an output is copied with all its state. Call the result when that copy is restored: it may have
-// the staged rows of runs that were abandoned since.
+// Backup records a copy of an output, which may not exist yet. Call the result when that takes the output's place.
 func (m *Model) Backup(name string) (restored func()) {
-	unbarred := filter(m.batches, func(b *Batch) bool { return b.barred[name] == "" })
+	p := m.place(name)
+	copied := p.state
 	return func() {
-		for _, b := range unbarred {
-			if b.barred[name] == abandoned {
-				delete(b.barred, name)
-			}
+		p.state, p.reset = copied, m.tick()
+		p.durable = len(p.history)
+		m.Set(name, copied.rows, Withdrawn)
+	}
+}
+
+// Revert records that a table's own restore or a power cut has given an output some rows that it had before. The
+// table knows what it has undone. A power cut undoes nothing that a success has reported.
+func (m *Model) Revert(name string, rows []Row, byPowerCut bool) *Violation {
+	p := m.place(name)
+	for i, s := range slices.Backward(p.history) {
+		if len(s.rows) != len(rows) || len(minus(rows, s.rows)) > 0 || byPowerCut && i < p.durable {
+			continue
+		}
+		if !byPowerCut {
+			s, p.reset = state{rows, s.ghosts, slices.Concat(p.undone, minus(p.rows, rows)), nil}, m.tick()
+		}
+		p.state = s
+		m.Set(name, rows, Withdrawn)
+		return nil
+	}
+	return &Violation{"erased", name + " has lost reported rows, or a part of a commit"}
+}
+
+// Command says what a user asks for.
+type Command struct {
+	Job, Source                           string
+	Run, Redoes                           string // the former is the same for all tries of a run or of a repair
+	Code                                  int
+	Outputs                               []string
+	ReplacesAll                           map[string]bool   // by output; otherwise only the regions that it writes
+	Selects, Drops                        func(Record) bool // by its arguments, and then by its code
+	Rebuilds, GivesUp                     bool              // the latter, rows that it can't compute again
+	Named, Incremental, Replaces, Upserts bool
+	Tracked                               bool // it appends no input twice. Otherwise it writes all that it reads
+	Cumulative                            bool // all runs of its job write to the same outputs
+	Limited, MayIdle                      bool // it reads one new file, which may have no result
+}
+
+// Try is one execution of a command.
+type Try struct {
+	Command
+	Number          int
+	Doomed          bool // it has failed before it could decide to commit
+	start, computed int  // the latter is when its code got its first row, or zero
+	since           int  // when its input may have been fixed. The retry of a load keeps only what a try has decided
+	isRedone        bool // it is a redo, or repeats a run that has one. Neither answers for other runs
+}
+
+// Start records that a command starts.
+func (m *Model) Start(c Command) *Try {
+	t := &Try{Command: c, Number: len(m.tries), start: m.tick()}
+	m.tries = append(m.tries, t)
+	fixes := func(x *Try) bool { return x.Run == t.Run && (t.Incremental || !x.Doomed) }
+	t.since = m.tries[slices.IndexFunc(m.tries, fixes)].start
+	t.isRedone = m.anyTry(func(x *Try) bool { return x.Redoes == t.target() })
+	return t
+}
+
+// Compute records that the code of a try gets a row. By then, its run has reached the storage.
+func (m *Model) Compute(t *Try) { t.computed = cmp.Or(t.computed, m.tick()) }
+
+// target returns the run whose rows the command writes.
+func (c *Command) target() string { return cmp.Or(c.Redoes, c.Run) }
+
+func (c *Command) repairs() bool { return c.Redoes != "" || c.Rebuilds }
+
+func (m *Model) firstOf(run string) *Try {
+	return m.tries[slices.IndexFunc(m.tries, func(t *Try) bool { return t.Run == run })]
+}
+
+func (m *Model) anyTry(matches func(*Try) bool) bool { return slices.ContainsFunc(m.tries, matches) }
+
+func (m *Model) rowsOf(t *Try) (rows []Row) {
+	for _, name := range t.Outputs {
+		rows = append(rows, m.place(name).rows...)
+	}
+	return rows
+}
+
+// Observe checks the rows of an output, which at most one commit has changed. A later command may commit what a try has
+// decided, or compute it again. So any try of the run may explain the change.
+func (m *Model) Observe(name string, rows []Row) *Violation {
+	p := m.place(name)
+	added, removed := minus(rows, p.rows), minus(p.rows, rows)
+	if len(rows) != len(p.rows)+len(added)-len(removed) {
+		return &Violation{"doubled", name + " has a row twice"}
+	} else if len(added)+len(removed) == 0 {
+		return nil
+	}
+	v := &Violation{"corrupt", name + " has changed without a command"}
+	for _, t := range m.tries {
+		mayCommit := len(added) == 0 || added[0].Try == t.Number || added[0].Try > t.Number && !t.Doomed
+		if !mayCommit || len(added) > 0 && added[0].Run != t.target() || !slices.Contains(t.Outputs, name) {
+			continue
+		}
+		next := state{rows, p.ghosts, p.undone, p.succeeded}
+		if t.Rebuilds || t.ReplacesAll[name] {
+			next.ghosts, next.undone = nil, nil
+		}
+		if v = cmp.Or(m.adds(t, name, next, added), m.removes(t, name, &next, added, removed)); v == nil {
+			p.state = next
+			m.Set(name, rows, Withdrawn)
+			break
 		}
 	}
+	return v
 }
 
-// Truncate records that another program has deleted all rows of an output on purpose.
-func (m *Model) Truncate(name string) {
-	p := m.place(name)
-	for r := range p.stored {
-		p.deleted[r] = true
+// adds checks the rows that a commit adds.
+func (m *Model) adds(t *Try, name string, next state, added []Row) *Violation {
+	p, source, kept := m.place(name), m.place(t.Source), minus(next.rows, added)
+	for _, r := range added {
+		mustGo := func(k Row) bool {
+			return k.Stamp == r.Stamp || m.overwrites(t, k) && (t.ReplacesAll[name] || k.Region == r.Region)
+		}
+		copies := count(added, r.ID)
+		if t.Tracked && !(t.Upserts && (r.ID == 0 || count(p.rows, r.ID) > 0)) {
+			copies += count(kept, r.ID) + count(next.ghosts, r.ID)
+		}
+		switch {
+		case source.offers[r.Record].from == 0 || !t.Selects(r.Record):
+			return violation("corrupt", name, r.Record)
+		case r.Stamp != added[0].Stamp || slices.ContainsFunc(kept, mustGo):
+			return violation("torn", name, r.Record)
+		case copies > max(source.copies[r.ID], count(p.rows, r.ID)):
+			return violation("doubled", name, r.Record)
+		case !t.repairs() && slices.Contains(p.succeeded, t.Run):
+			return violation("repeated", name, r.Record)
+		}
 	}
-	for r, dropped := range p.dropped {
-		p.deleted[r] = p.deleted[r] || dropped
-	}
-	m.Set(name, nil)
+	return nil
 }
 
-// PowerCut records the rows that an output has after one. It may undo a commit until a command has reported it.
-func (m *Model) PowerCut(name string, rows []Stored) {
-	p := m.place(name)
-	if m.undoesReplacement(name, rows) {
-		m.Set(name, rows)
+// removes checks the rows that a commit removes, and that it leaves out none.
+func (m *Model) removes(t *Try, name string, next *state, added, removed []Row) *Violation {
+	for _, r := range removed {
+		isUpserted := t.Upserts && !t.Rebuilds && r.Run != t.target() && count(added, r.ID) > 0
+		if isUpserted {
+			next.ghosts = append(slices.Clip(next.ghosts), r)
+		}
+		isRepaired := t.Redoes != "" && r.Run == t.Redoes || t.Rebuilds && (t.GivesUp || m.tries[r.Try].Job == t.Job)
+		fate, isCovered := m.place(t.Source).offers[r.Record].fate, !t.Selects(r.Record) || m.has(t, *next, r.Record)
+		isExact := isRepaired && (fate >= Withdrawn || t.GivesUp || isCovered)
+		if mayGo := isExact || (m.overwrites(t, r) || isUpserted) && !m.isLate(t, r, fate == 0 && !isCovered); !mayGo {
+			return violation("erased", name, r.Record)
+		}
 	}
-	maps.DeleteFunc(p.stored, func(r Row, _ Stored) bool {
-		return !p.reported[r] && !slices.ContainsFunc(rows, func(kept Stored) bool { return kept.Row == r })
+	if m.place(name).reset > t.since {
+		return nil // a decided run is completed, even if the output has lost earlier ones since
+	}
+	return m.missing(t, name, *next, removed)
+}
+
+// overwrites reports whether a try replaces a row. A redo spares what was added to the rows of its run.
+func (m *Model) overwrites(t *Try, r Row) bool {
+	return t.Replaces && (t.Redoes == "" || m.tries[r.Try].Replaces || 0 < r.Try && r.Try < m.firstOf(t.Redoes).Number)
+}
+
+// isLate reports whether a named run would overwrite a row of a later one, or one that it has overlooked.
+func (m *Model) isLate(t *Try, r Row, overlooks bool) bool {
+	other := m.firstOf(r.Run)
+	precedes := func(x *Try) bool {
+		return x.Run == t.target() && m.unusual < x.start && 0 < x.computed && x.computed < other.start
+	}
+	return t.Named && other.Named && r.Run != t.target() && (t.Replaces && overlooks || m.anyTry(precedes))
+}
+
+// Stop checks a try that has stopped.
+func (m *Model) Stop(t *Try) *Violation {
+	t.Doomed = true
+	isRetry := m.anyTry(func(x *Try) bool { return x != t && x.Run == t.Run && x.computed > 0 })
+	isOwn := func(r Row) bool { return r.Try == t.Number && r.Run == t.target() }
+	if slices.ContainsFunc(m.rowsOf(t), isOwn) && !isRetry {
+		return &Violation{"late", "the command stops after it has changed an output"}
+	} else if m.unusual == 0 {
+		return &Violation{"refused", "the command stops after only ordinary events"}
+	}
+	return nil
+}
+
+// Succeed checks a try that has succeeded.
+func (m *Model) Succeed(t *Try) *Violation {
+	for _, name := range t.Outputs {
+		p := m.place(name)
+		if v := cmp.Or(m.missing(t, name, p.state, nil), m.outdated(t, name), m.lagging(t, name)); v != nil {
+			return v
+		}
+		p.succeeded, p.durable = append(slices.Clip(p.succeeded), t.Run), len(p.history)-1
+	}
+	return nil
+}
+
+// missing finds a record that a try owes to an output. A redo, or a run with a limit, owes only the files of its run.
+func (m *Model) missing(t *Try, name string, s state, removed []Row) *Violation {
+	isOwn := func(r Row) bool { return r.Run == t.target() }
+	own := filter(slices.Concat(s.rows, s.ghosts, removed, m.rowsOf(t)), isOwn)
+	isLimited := m.anyTry(func(x *Try) bool { return x.Run == t.Run && x.Limited })
+	owesAll := !t.isRedone && (!isLimited || len(own) == 0 && !t.MayIdle)
+	for r, offer := range m.place(t.Source).offers {
+		isBegun := r.Origin == 0 && slices.ContainsFunc(own, func(o Row) bool { return o.File == r.File })
+		isDue := offer.fate == 0 && offer.from < t.since && t.Selects(r)
+		if isDue && (owesAll || isBegun) && !m.has(t, s, r) && !m.spares(t, s) {
+			return violation("missing", name, r)
+		}
+	}
+	return nil
+}
+
+// has reports whether an output has the job's result for a record. That may be no row, if some try's code drops it.
+func (m *Model) has(t *Try, s state, want Record) bool {
+	counts := func(r Row) bool {
+		isNewer := t.Upserts && r.ID == want.ID && r.File > want.File
+		return (r.Record == want || isNewer) && (t.Tracked || r.Run == t.target())
+	}
+	drops := func(x *Try) bool { return x.Job == t.Job && (!t.repairs() || x.start >= t.since) && x.Drops(want) }
+	return slices.ContainsFunc(s.rows, counts) || slices.ContainsFunc(s.ghosts, counts) || m.anyTry(drops)
+}
+
+// spares reports whether a replacement may leave an output alone, because a later one has written it.
+func (m *Model) spares(t *Try, s state) bool {
+	rows, began := slices.Concat(s.rows, s.ghosts), m.firstOf(t.target()).start
+	return t.Replaces && m.anyTry(func(x *Try) bool {
+		hasWritten := len(rows) == 0 || slices.ContainsFunc(rows, func(r Row) bool { return r.Try == x.Number })
+		return x.start > began && x.target() != t.target() && hasWritten
 	})
 }
 
-// Rewrite records that a file of an input has changed, which had some rows.
-func (m *Model) Rewrite(name string, rows []Row) {
-	for _, r := range rows {
-		m.place(name).rewritten[r] = m.tick()
-	}
-}
-
-// Surprise records a change that may be intended, and that the next run has to warn about if the output has rows.
-func (m *Model) Surprise(name string) {
-	if p := m.place(name); len(p.stored) > 0 {
-		p.surprise, p.warned = m.tick(), false
-	}
-}
-
-// Observe checks the rows of an output against rules 1 to 3 and 8 to 10, and records them.
-func (m *Model) Observe(name string, rows []Stored) *Violation {
-	p, byID := m.place(name), map[int64]Row{}
-	arrived, v := m.observeCommit(name, rows)
-	if v != nil {
-		return v
-	}
-	isRepaired := func(r Row) bool { return arrived != nil && arrived.covers(m.batches[p.stored[r].Stamp.Batch-1]) }
-	for _, r := range rows {
-		switch _, twice := byID[r.ID]; {
-		case twice:
-			return violation(Doubled, name, r.Row)
-		case p.deleted[r.Row]:
-			return violation(Resurrected, name, r.Row)
-		case p.has(r.Row) && p.stored[r.Row].Channel != r.Channel && !isRepaired(r.Row),
-			!p.has(r.Row) && !slices.ContainsFunc(m.tries, func(t *Try) bool { return t.mayAdd(name, r.Row) }):
-			return violation(Corrupt, name, r.Row)
-		}
-		byID[r.ID] = r.Row
-	}
-	for _, r := range p.rows() {
-		mayRemove := func(t *Try) bool { return t.mayRemove(name, r) }
-		if byID[r.ID] != r && !isRepaired(r) && !slices.ContainsFunc(m.tries, mayRemove) {
-			return violation(Erased, name, r)
+// outdated finds a row that a try must not leave in an output.
+func (m *Model) outdated(t *Try, name string) *Violation {
+	p, first := m.place(name), m.firstOf(t.Run)
+	for _, r := range p.rows {
+		by, o := m.tries[r.Try], m.place(t.Source).offers[r.Record]
+		isOwn := r.Run == t.target() || t.Incremental && t.Redoes == "" && by.Job == t.Job && by.Tracked
+		isWithdrawn := o.fate == Withdrawn && o.until < t.since && t.Selects(r.Record)
+		isUnrepaired := t.repairs() && (p.landed[r.Stamp] < first.start || r.Code < first.Code)
+		isUnreplaced := t.ReplacesAll[name] && p.landed[r.Stamp] < first.start && r.Try > 0 && !m.spares(t, p.state)
+		if isOwn && (isWithdrawn || isUnrepaired) || !isOwn && isUnreplaced {
+			return violation("outdated", name, r.Record)
 		}
 	}
-	if arrived != nil {
-		arrived.found[name] = filter(p.rows(), func(r Row) bool { return p.reported[r] })
-	}
-	m.Set(name, rows)
 	return nil
 }
+
+// lagging finds a row or a redo that an output lacks, although it has had it or another output has it.
+func (m *Model) lagging(t *Try, name string) *Violation {
+	p := m.place(name)
+	for _, other := range t.Outputs {
+		q := m.place(other)
+		for _, r := range slices.Concat(q.rows, q.undone) {
+			by, fate := m.tries[r.Try], m.place(t.Source).offers[r.Record].fate
+			isSettled := max(q.landed[r.Stamp], q.reset, p.reset) < t.since && !t.isRedone
+			isOwed := t.Cumulative && by.Job == t.Job && by.Tracked && fate < Withdrawn && isSettled
+			isOlder := func(x Row) bool { return x.Run == r.Run && x.Try < m.firstOf(by.Run).Number }
+			lacksRedo := by.Redoes != "" && slices.Contains(q.rows, r) && slices.ContainsFunc(p.rows, isOlder)
+			if isOwed && (lacksRedo || !m.has(t, p.state, r.Record)) {
+				return violation("lagging", name, r.Record)
+			}
+		}
+	}
+	return nil
+}
+
+func filter(rows []Row, keeps func(Row) bool) []Row {
+	return slices.DeleteFunc(slices.Clone(rows), func(r Row) bool { return !keeps(r) })
+}
+
+func minus(rows, others []Row) []Row {
+	return filter(rows, func(r Row) bool { return !slices.Contains(others, r) })
+}
+
+func count(in []Row, id int64) int { return len(filter(in, func(r Row) bool { return r.ID == id })) }

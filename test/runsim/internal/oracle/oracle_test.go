@@ -6,52 +6,71 @@ import (
 	"testing"
 )
 
-// rowsOf turns words such as a and a' into versions of a record, which has a file of its own.
-func rowsOf(words []string) (rows []Stored) {
+// rowsOf turns words into rows. a is a record in the file a, a2 another one there, and a' the next version of a. a@2 is
+// a row that the second try has computed.
+func rowsOf(m *Model, words []string) (rows []Row) {
 	for _, word := range words {
-		word, channel, _ := strings.Cut(word, ":")
-		row := Row{ID: int64(word[0]), Version: int64(len(word))}
-		rows = append(rows, Stored{Row: row, File: word[:1] + ".csv", Channel: channel})
+		name, number, isStamped := strings.Cut(word, "@")
+		r := Row{Record: Record{File: int64(name[0]), Version: int64(strings.Count(name, "'"))}}
+		r.ID = r.File*10 + int64(strings.Count(name, "2"))
+		if isStamped {
+			r.Try = int(number[0] - '0')
+			r.Run = m.tries[r.Try].target()
+		}
+		rows = append(rows, r)
 	}
 	return rows
 }
 
-// judge tells a model a story about one input and one output, and returns its first violation.
-func judge(t *testing.T, story string) Kind {
+func commandOf(words []string) Command {
+	has := func(word string) bool { return slices.Contains(words, word) }
+	c := Command{
+		Job: "job", Run: words[0], Source: "in", Outputs: []string{"lake"}, Named: true,
+		Selects: func(Record) bool { return true }, Drops: func(Record) bool { return has("drops") },
+		Replaces: has("replace"), Upserts: has("upsert"), Limited: has("limit"), Rebuilds: has("rebuild"),
+	}
+	c.ReplacesAll = map[string]bool{"lake": c.Replaces}
+	c.Tracked = !c.Replaces && !has("unnamed")
+	c.Incremental, c.Cumulative = c.Tracked && !has("load"), c.Tracked
+	if has("redo") {
+		c.Run, c.Redoes = "redo", c.Run
+	}
+	if has("both") {
+		c.Outputs = append(c.Outputs, "db")
+	}
+	return c
+}
+
+// judge tells a model a story, and returns the kind of its first violation.
+func judge(t *testing.T, story string) string {
 	m := New()
 	var try *Try
 	for step := range strings.SplitSeq(story, ";") {
 		var v *Violation
 		words := strings.Fields(step)
-		has := func(word string) bool { return slices.Contains(words, word) }
-		switch rows := rowsOf(words[1:]); words[0] {
+		switch verb, rest := words[0], words[1:]; verb {
 		case "in":
-			m.Set("in", rows)
-		case "rewrite":
-			m.Rewrite("in", []Row{rows[0].Row})
+			m.Set("in", rowsOf(m, rest), Withdrawn)
+		case "keep":
+			m.Set("in", rowsOf(m, rest), Expired)
 		case "start":
-			try = m.Start(Command{
-				Run: words[1], Source: "in", Outputs: []string{"lake"}, Wants: func(Row) bool { return true },
-				Replaces: has("replace"), Incremental: has("new"), GivesUp: has("adopt"), Limited: has("limit"),
-			})
-		case "end":
-			try.End(has("computed"))
-		case "out":
-			v = m.Observe("lake", rows)
-		case "cut":
-			m.PowerCut("lake", rows)
-			v = m.Observe("lake", rows)
-		case "reset":
-			m.Reset("lake", rows)
+			try = m.Start(commandOf(rest))
+			try.Doomed = slices.Contains(rest, "bug")
+			m.Compute(try)
+		case "lake", "db":
+			v = m.Observe(verb, rowsOf(m, rest))
+		case "insert":
+			m.Set("lake", rowsOf(m, rest), Waived)
+		case "cut", "rollback":
+			v = m.Revert("lake", rowsOf(m, rest), verb == "cut")
 		case "truncate":
-			m.Surprise("lake")
-			m.Truncate("lake")
-		case "print":
-			try.Print(step)
-		case "warn":
-			v = try.Warn(step)
+			m.Set("lake", nil, Waived)
+		case "unusual":
+			m.Unusual()
+		case "stop":
+			v = m.Stop(try)
 		case "ok":
-			v = try.Succeed()
+			v = m.Succeed(try)
 		default:
 			t.Fatalf("unknown step %q", step)
 		}
@@ -63,54 +82,55 @@ func judge(t *testing.T, story string) Kind {
 }
 
 func TestRules(t *testing.T) {
-	const (
-		loaded    = "in a; start 1; out a; ok; "
-		retried   = "in a; start 1; in a b; start 1"
-		truncated = loaded + "truncate; in a b; start 2 new; "
-	)
-	for _, c := range []struct {
-		story string
-		want  Kind
-	}{
-		{loaded + "out a a", Doubled},
-		{loaded + "in a'; out a a'", Doubled},
-		{loaded + "out a b", Corrupt},
-		{loaded + "in; start 2; out", Erased},
-		{"in a; start 1; out a:web; out a", Corrupt},
-		{"in a b; start 1 limit; ok", Missing},
-		{"in a b; start 1 limit; out a; ok", ""},
-		{loaded + "cut", Erased},
-		{"in a; start 1; out a; cut", ""},
+	const first = "in a; start 1; lake a@1; ok; "
+	for story, want := range map[string]string{
+		first + "in a b; start 2; lake a@1 b@2; ok":       "",
+		first + "in a b; start 2; ok":                     "missing",
+		first + "in a b; start 2 drops; ok":               "",
+		first + "in a b; start 1; ok":                     "",
+		first + "in a b; start 1; lake a@1 b@2":           "repeated",
+		first + "start 2; lake a@1 a@2":                   "doubled",
+		first + "start 2 unnamed; lake a@1 a@2; ok":       "",
+		first + "start 2 unnamed; ok":                     "missing",
+		first + "start 2; lake a@1 b@2":                   "corrupt",
+		first + "start 2; lake":                           "erased",
+		first + "in a'; start 2; ok":                      "missing",
+		first + "in; start 2; ok":                         "outdated",
+		first + "keep; start 2; ok":                       "",
+		first + "truncate; start 2; ok":                   "",
+		first + "truncate; start 2; lake a@2":             "doubled",
+		first + "truncate; start 2 rebuild; lake a@2":     "",
+		first + "cut":                                     "erased",
+		first + "keep; rollback; start 2; ok":             "lagging",
+		first + "rollback; start 2; lake a@2; ok":         "",
+		first + "keep; start 2 both; ok":                  "lagging",
+		first + "in a'; start 1 redo; lake a'@2; ok":      "",
+		first + "start 1 redo; ok":                        "outdated",
+		first + "keep; start 1 redo; lake":                "erased",
+		first + "in a a2; start 1 redo; lake a@2":         "missing",
+		first + "insert a@1 x; start 2 rebuild; lake a@2": "erased",
 
-		{"in a b; start 1; out a; ok", Missing},
-		{"in a; start 1; in a b; out a; ok", ""},
-		{loaded + "reset; start 1; ok", Missing},
-		{loaded + "reset; start 1; out a; ok", ""},
-		{loaded + "in a b; start 1; ok", ""},
-
-		{retried + "; out a; ok", Unmentioned},
-		{retried + "; warn leaves out b.csv; out a; ok", ""},
-		{retried + "; out a b; ok", ""},
-		{retried + " new; out a; ok", Unmentioned},
-		{"in a; start 1; end; in a' b; rewrite a; start 1; print b.csv; out a'; ok", Missing},
-		{"in a; start 1; end computed; in a' b; rewrite a; start 1; print a.csv b.csv; out a; ok", ""},
-
-		{"in a b; start 1 adopt; print a.csv; ok", Missing},
-		{"in a b; start 1 adopt; print a.csv b.csv; ok; start 2; ok", ""},
-		{"in a; start 1; print a.csv; ok", Missing},
-
-		{loaded + "in b; start 2 replace; out b; ok", ""},
-		{loaded + "in b; start 2 replace; out a b; ok", Stale},
-		{"in a; start 1 replace; in a b; start 2 replace; out a b; ok; start 1 replace; out a", Erased},
-
-		{truncated + "out a b", Resurrected},
-		{truncated + "out b; ok", Silent},
-		{truncated + "warn lake was truncated; out b; ok; in a b c; start 3 new; warn lake was truncated", ""},
-		{loaded + "warn lake was truncated", Noisy},
-		{loaded + "warn leaves out a.csv", Noisy},
+		"in a; start 1; lake a@1; cut":                                                      "",
+		"in a; start 1; lake a@1 a@1":                                                       "doubled",
+		"in a b; start 1; lake a@1":                                                         "missing",
+		"in a; start 1; in a b; lake a@1; lake a@1 b@1":                                     "torn",
+		"in a a2 b; start 1 limit; lake a@1 a2@1; ok":                                       "",
+		"in a a2 b; start 1 limit; lake a@1":                                                "missing",
+		"in a; start 1 limit; ok":                                                           "missing",
+		"in a; start 1 bug; in a b; start 1; lake a@2; ok":                                  "",
+		"in a; start 1 load bug; in a b; start 1 load; lake a@2":                            "missing",
+		"in a; start 1; stop":                                                               "refused",
+		"in a; unusual; start 1; stop":                                                      "",
+		"in a; unusual; start 1; lake a@1; stop":                                            "late",
+		"in a; unusual; start 1; start 2; lake a@1; stop":                                   "",
+		"in a; start 1 replace; lake a@1; in b; start 2 replace; lake a@1 b@2":              "torn",
+		"in a; start 1 replace; lake a@1; in; start 2 replace; ok":                          "outdated",
+		"in a; start 1 replace; start 2 replace; lake a@2; start 1 replace; ok":             "",
+		"in a; start 1 replace; start 2 replace; lake a@2; start 1 replace; lake a@3":       "erased",
+		"in a; start 1 both; lake a@1; db a@1; start 1 redo both; db a@2; start 2 both; ok": "lagging",
 	} {
-		if got := judge(t, c.story); got != c.want {
-			t.Errorf("%s: got %q, want %q", c.story, got, c.want)
+		if got := judge(t, story); got != want {
+			t.Errorf("%s: got %q, want %q", story, got, want)
 		}
 	}
 }
