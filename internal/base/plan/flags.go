@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 )
 
 // Flags has a digest of the values of each flag of a job, by the flag's name without dashes. The arguments without a
@@ -14,10 +15,14 @@ type Flags map[string]string
 // IgnoredFlag is the digest of a flag that selects no rows, as the job has declared, whether or not it was given.
 const IgnoredFlag = "-"
 
+// KindsFlag has a digest of each value of the form KIND:PATH that names an output or the incremental input, separated by
+// spaces. No flag has this name. A job may gain or lose such values with its outputs.
+const KindsFlag = "-kinds"
+
 // The limits of Flags.
 const (
 	MaxFlagName   = maxName // bytes
-	maxFlagDigest = 64      // bytes
+	maxFlagDigest = 4 << 10 // bytes
 	maxFlags      = 10_000
 )
 
@@ -38,11 +43,30 @@ func (f Flags) ChangedSince(earlier Flags) (names []string) {
 	maps.Copy(all, earlier)
 	maps.Copy(all, f)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		if f[name] != earlier[name] && f[name] != IgnoredFlag {
+		switch {
+		case f[name] == earlier[name], f[name] == IgnoredFlag:
+		case name != KindsFlag:
 			names = append(names, name)
+		case f[""] != IgnoredFlag && !areNested(strings.Fields(f[name]), strings.Fields(earlier[name])):
+			names = append(names, "")
 		}
 	}
-	return names
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// areNested reports whether one list is the other without some of its elements, and is not empty.
+func areNested(a, b []string) bool {
+	if len(a) > len(b) {
+		a, b = b, a
+	}
+	matched := 0
+	for _, element := range b {
+		if matched < len(a) && a[matched] == element {
+			matched++
+		}
+	}
+	return matched > 0 && matched == len(a)
 }
 
 // flags checks the size of a job's flags.

@@ -16,7 +16,7 @@ func TestLimitsOfFlags(t *testing.T) {
 	}
 	for want, flags := range map[string]plan.Flags{
 		"the name of a flag":   {long: plan.IgnoredFlag},
-		"the digest of a flag": {"day": long},
+		"the digest of a flag": {"day": strings.Repeat("x", 5000)},
 		"10001 flags":          many,
 	} {
 		g := &plan.Graph{Job: "flags", Flags: flags}

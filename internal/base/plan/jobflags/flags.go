@@ -8,6 +8,7 @@ package jobflags
 import (
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -26,15 +27,30 @@ func (c CommandLine) Flags(g *plan.Graph, ignored []string, dir string) plan.Fla
 	}
 	isIgnored := func(name string) bool { return flags[name] == plan.IgnoredFlag }
 	names := namesOf(g, dir)
-	for name, values := range c.values(isIgnored) {
-		for i, value := range values {
-			values[i] = names.normalize(value)
+	byFlag := c.values(isIgnored)
+	var kinds []string
+	for _, name := range slices.Backward(slices.Sorted(maps.Keys(byFlag))) { // the arguments without a flag come last
+		if isIgnored(name) {
+			continue
 		}
-		// Giving such a flag is another spelling of its default. Without the set, it may be a switch before a path.
-		onlyNames := c.set != nil && !slices.ContainsFunc(values, func(value string) bool { return value != leftOut })
-		if !isIgnored(name) && !onlyNames {
+		var values []string
+		for _, value := range byFlag[name] {
+			if value = names.normalize(value); strings.HasSuffix(value, ":"+leftOut) {
+				kinds = append(kinds, digest([]string{value}))
+			} else {
+				values = append(values, value)
+			}
+		}
+		// Giving a flag that only names a path is another spelling of its default. Without the set, it may be a switch.
+		onlyNames := !slices.ContainsFunc(values, func(value string) bool { return value != leftOut })
+		hasKinds := len(values) < len(byFlag[name])
+		presenceCounts := name != "" && (c.set == nil || hasKinds)
+		if !onlyNames || presenceCounts {
 			flags[name] = digest(values)
 		}
+	}
+	if len(kinds) > 0 {
+		flags[plan.KindsFlag] = strings.Join(slices.Compact(kinds), " ")
 	}
 	return flags
 }

@@ -132,6 +132,8 @@ func TestDifferentCommands(t *testing.T) {
 		"--min -1X --max -1Y":                           "max min",
 		"--sort -X --then -Y":                           "sort then",
 		"-sort -X -then -Y | parse=sort,then":           "sort then",
+		"X:out | write=out":                             "",
+		"X:a Y:b | write=a write=b":                     "",
 		"--v X":                                         "v",
 		"--v X | ignore=v":                              "",
 		"--v X out | ignore=v write=out":                "",
@@ -142,6 +144,22 @@ func TestDifferentCommands(t *testing.T) {
 		b := flagsOf(t, strings.NewReplacer("X", "us", "Y", "eu").Replace(command))
 		if got := a.ChangedSince(b); !slices.Equal(got, strings.Split(changed, " ")) {
 			t.Errorf("%q: the flags %q differ, want %q", command, got, changed)
+		}
+	}
+}
+
+func TestOutputsComeAndGo(t *testing.T) {
+	both := flagsOf(t, "--v dir:a delta:b | write=a table=b")
+	for command, same := range map[string]bool{
+		"--v dir:a | write=a":                              true,
+		"--v delta:b | table=b":                            true,
+		"--v dir:a delta:b pg:c | write=a table=b table=c": true,
+		"--v dir:a pg:b | write=a table=b":                 false,
+		"--v a | write=a":                                  false,
+		"dir:a | write=a":                                  false,
+	} {
+		if changed := flagsOf(t, command).ChangedSince(both); same != (len(changed) == 0) {
+			t.Errorf("%q: the flags %q differ", command, changed)
 		}
 	}
 }
