@@ -77,9 +77,6 @@ func (t *trackedFiles) gather(ctx context.Context) error {
 			t.Files[i].Evidence = append(t.Files[i].Evidence[:k], evidence[i])
 		}
 	}
-	if t.scope.Loads { // its input is one delivery
-		return nil
-	}
 	return t.findRepeated(ctx)
 }
 

@@ -99,9 +99,11 @@ func (t *trackedFiles) findUnsampled(ctx context.Context) (err error) {
 }
 
 // continueRivals gives a job the positions that it had under its former name, or before outputs knew their jobs. It
-// reports whether there were any.
+// reports whether there were any. It does so before the user has confirmed the new name, so that the stop names all that
+// --adopt applies to.
 func (t *trackedFiles) continueRivals() (continues bool, _ error) {
-	renamed := t.scope.Adopt && !slices.ContainsFunc(t.positions, func(p *ledger.Position) bool { return !p.IsNew })
+	isNew := !slices.ContainsFunc(t.positions, func(p *ledger.Position) bool { return !p.IsNew })
+	renamed := isNew && !t.scope.Reread && (t.scope.Adopt || !t.scope.Partial)
 	for k, p := range t.positions {
 		i := slices.IndexFunc(t.Files, func(f newfiles.File) bool { return f.Evidence[k].Rival != "" })
 		if i < 0 || !p.IsNew {
@@ -114,7 +116,7 @@ func (t *trackedFiles) continueRivals() (continues bool, _ error) {
 		case !predates && !renamed:
 			continue
 		case !predates:
-			t.Outputs[k].Continues = rival
+			t.Outputs[k].Continues, t.Outputs[k].Shared = rival, t.Files[i].Name
 		}
 		p.Continue(rival)
 		continues = true
@@ -183,7 +185,7 @@ func (t *trackedFiles) add(s *listedSource, again bool) error {
 		case !known:
 			i = len(t.Files)
 			t.byKey[e.Key()] = i
-			t.Files = append(t.Files, newfiles.File{Input: f.Input(), MayRepeat: s.node.Source.EqualFiles})
+			t.Files = append(t.Files, newfiles.File{Input: f.Input(), Source: s.node.ID, MayRepeat: s.node.Source.EqualFiles})
 			t.listed = append(t.listed, listedFile{f, s.node})
 		}
 		if t.scope.IsOriginal != nil && t.scope.IsOriginal(s.node, f.Name) {

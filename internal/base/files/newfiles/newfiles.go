@@ -34,8 +34,8 @@ type Output struct {
 	Extends bool
 	Damage  error
 	Upserts bool
-	// Continues is the job whose position this one has adopted, if any.
-	Continues string
+	// Continues is the job whose position this one would take over, if any. Shared is a file that both read.
+	Continues, Shared string
 	// Unsampled has the consumed files without a fingerprint. Those that are listed are among Facts.Files.
 	Unsampled ledger.Unsampled
 	// Unconsumed has the files of the job's own untracked loads that the position lacks.
@@ -45,6 +45,7 @@ type Output struct {
 // File is a listed file.
 type File struct {
 	ledger.Input
+	Source   int               // the first node that lists it
 	Evidence []ledger.Evidence // by output
 	// Repeats is another new file that it begins with, if any.
 	Repeats string
@@ -137,7 +138,7 @@ type chooser struct {
 func Choose(facts Facts, request Request) (Result, error) {
 	c := &chooser{Facts: facts, Request: request, Recorded: map[int]ledger.Input{}, Waiting: map[int]bool{}}
 	c.undone = undoneFilesOf(c.Outputs)
-	ofOutputs := Stop(c.checkEvidence(), c.checkStale(), c.checkRestored())
+	ofOutputs := Stop(c.checkName(), c.checkEvidence(), c.checkStale(), c.checkRestored())
 	var doubts []finding
 	for i := range c.Files {
 		if f := c.judge(&c.Files[i]); !c.act(i, f) && f.doubt != stale {
@@ -145,6 +146,9 @@ func Choose(facts Facts, request Request) (Result, error) {
 		}
 	}
 	if err := Stop(ofOutputs, c.stop(doubts)); err != nil {
+		return Result{}, err
+	}
+	if err := c.checkSkippedSources(); err != nil {
 		return Result{}, err
 	}
 	c.report()
@@ -201,14 +205,16 @@ func (c *chooser) readIfDue(i int) {
 func (c *chooser) adopt(i int, f finding) {
 	file := &c.Files[i]
 	for _, e := range file.Evidence {
-		if e.Other != nil {
+		if e.Other != nil && !c.Loads {
 			c.Accepted = append(c.Accepted, *e.Other)
 		}
 	}
 	switch f.doubt {
-	case otherArguments, loadedAgain:
+	case otherArguments:
 		c.skip(i, f)
 		return
+	case loadedAgain:
+		c.skip(i, f)
 	case stale:
 		c.record(i, ledger.Skipped, "")
 	default:

@@ -125,10 +125,31 @@ func TestNamedLoad(t *testing.T) {
 		{"new", factsOf(isUnknown), "read", "read", "read"},
 		{"empty output", factsOf(isUnknown).with(empty), "read", "read", "read"},
 		{"consumed", factsOf(isSame), "stop", "skipped", "read!"},
-		{"moved", factsOf(isMoved), "stop", "moved", "read!"},
+		{"moved", factsOf(isMoved), "stop", "moved!", "read!"},
 		{"changed", factsOf(isChanged), "stop", "adopted!", "read!"},
 		{"repeated", factsOf(isRepeated), "stop", "adopted!", "read!"},
 	})
+}
+
+// Without its lookup table, a join would drop the rows of the new file.
+func TestLoadAdoptsNoWholeSource(t *testing.T) {
+	facts := factsOf(isSame)
+	facts.Files = append(facts.Files, File{Name: "/in/b", Size: 1, Evidence: []ledger.Evidence{isUnknown}})
+	for source, stops := range []bool{false, true} {
+		facts.Files[1].Source = source
+		if _, err := Choose(facts, Request{Loads: true, Adopt: true}); fault.IsStop(err) != stops {
+			t.Errorf("with the new file in source %d: got %v", source, err)
+		}
+	}
+}
+
+func TestStopForNewNameShowsChangedFile(t *testing.T) {
+	facts := factsOf(isChanged)
+	facts.Outputs[0].Continues, facts.Outputs[0].Shared = "former", "/in/b"
+	_, err := Choose(facts, Request{})
+	if text := fmt.Sprint(err); !strings.Contains(text, "job former") || !strings.Contains(text, "/in/a has changed") {
+		t.Errorf("got %v", err)
+	}
 }
 
 func TestRetry(t *testing.T) {

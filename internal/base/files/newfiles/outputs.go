@@ -9,6 +9,37 @@ import (
 	"fletch/internal/base/files/ledger"
 )
 
+// checkName stops a job without a position if another one has consumed its files.
+func (c *chooser) checkName() error {
+	for _, o := range c.Outputs {
+		if o.Continues != "" && !c.Adopt {
+			return fault.Stopf("input %s %s: %s", o.Shared, consumedByRival(o.Continues, o.Name), rivalAdvice)
+		}
+	}
+	return nil
+}
+
+// checkSkippedSources stops a load whose --adopt would skip all files of one source, but not of another. That is how a
+// lookup table looks, without which the job would make other rows of the new files.
+func (c *chooser) checkSkippedSources() error {
+	if !c.Loads || !c.Adopt {
+		return nil
+	}
+	isRead := map[int]bool{} // by source
+	for i, in := range c.Recorded {
+		if in.Use == ledger.Consumed {
+			isRead[c.Files[i].Source] = true
+		}
+	}
+	for _, f := range c.Files {
+		if len(isRead) > 0 && !isRead[f.Source] {
+			return fault.Stopf("--adopt would skip all files of the source that reads %s: %s; otherwise leave that "+
+				"source out of this run", f.Name, RereadingAdvice)
+		}
+	}
+	return nil
+}
+
 // checkEvidence stops the job if an output can't tell which files it has.
 func (c *chooser) checkEvidence() error {
 	isFirstRun := true
@@ -61,7 +92,8 @@ func (c *chooser) whyUnknown(output int) string {
 	case missing > 0:
 		return "it has consumed files without recording their content, and the job does not find them all"
 	case len(gone) > 0 && !o.Upserts:
-		return "a run has loaded " + names(gone, namesInErrors) + " without recording the content, and the job does not find that"
+		return "they may be copies of " + names(gone, namesInErrors) + ", which an earlier run has loaded without " +
+			"recording their content"
 	}
 	return ""
 }

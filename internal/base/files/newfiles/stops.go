@@ -57,6 +57,9 @@ func (c *chooser) stop(findings []finding) error {
 			others = append(others, f.file.Name)
 		}
 		why, advice := c.explain(first, readersOf(byDoubt[d]))
+		if c.Loads && d != repeatedNew && d != divided {
+			advice = RereadingAdvice + "; otherwise, " + advice
+		}
 		if len(others) > 0 {
 			why += " (likewise " + names(others, namesInErrors) + ")"
 		}
@@ -77,9 +80,11 @@ func readersOf(findings []finding) (readers []ledger.Run) {
 const (
 	eitherAdvice = "if the outputs have these rows, run the job once with --adopt, after which such files " +
 		"are never read; if they are new rows, run it once with --reread"
+	rivalAdvice = "if this is that job under another name, run it once with --adopt, after which such files are never " +
+		"read; if it makes other rows, run it once with --reread, and both keep their own positions"
 	equalFilesAdvice = "if equal files are usual, add engine.AllowEqualFiles(DATASET) to the job"
 	// RereadingAdvice shows the declaration for a source that each run reads.
-	RereadingAdvice = "if each run is meant to read it, as with a lookup table, add engine.AllowRereading(DATASET) to the job"
+	RereadingAdvice = "if it is a lookup table that each run reads, add engine.AllowRereading(DATASET) to the job"
 )
 
 // explain returns the cause of a doubt, and the ways out. readers have read the changed files.
@@ -91,7 +96,7 @@ func (c *chooser) explain(f finding, readers []ledger.Run) (why, advice string) 
 		return fmt.Sprintf("was consumed for %s %s", f.output, why), advice
 	case loadedAgain:
 		return fmt.Sprintf("was read by an earlier run, so %s has its rows", f.output),
-			RereadingAdvice + "; or read it with source.OnlyNewFiles(); or run the job once with --adopt, which skips " +
+			"read it with source.OnlyNewFiles(); or run the job once with --adopt, which skips " +
 				"such files; or once with --reread, which appends their rows a second time"
 	case changed:
 		return fmt.Sprintf("has changed since output %s consumed it", f.output), c.changedAdvice(readers)
@@ -106,32 +111,28 @@ func (c *chooser) explain(f finding, readers []ledger.Run) (why, advice string) 
 		return fmt.Sprintf("begins with the content of %s, which is new too", f.was),
 			"if it repeats these rows, move one of the two away; if not, run the job once with --reread; " + equalFilesAdvice
 	case loaded:
-		why = fmt.Sprintf("was part of the full load of %s by %v", f.output, e.Load.Run)
-		if c.Loads {
-			return why, RereadingAdvice + "; otherwise, " + eitherAdvice
-		}
-		return why, eitherAdvice
+		return fmt.Sprintf("was part of the full load of %s by %v", f.output, e.Load.Run), eitherAdvice
 	case rival:
-		return fmt.Sprintf("is, or equals, a file that job %s has consumed for %s", e.Rival, f.output),
-			"if this is that job under another name, run it once with --adopt, after which such files are never " +
-				"read; if it makes other rows, run it once with --reread, and both keep their own positions"
+		return consumedByRival(e.Rival, f.output), rivalAdvice
 	default:
 		return fmt.Sprintf("has been consumed by %s, but not by %s", f.output, f.lacking),
 			"redo the runs that it lacks, as fletch runs list shows them; or " + c.startOver() + "; " + AdoptLagAdvice
 	}
 }
 
+func consumedByRival(job, output string) string {
+	return fmt.Sprintf("is, or equals, a file that job %s has consumed for %s", job, output)
+}
+
+// changedAdvice depends on what the new version is, which only the user knows.
 func (c *chooser) changedAdvice(readers []ledger.Run) string {
-	advice := "restore it, with its modification time or version, and deliver any additions as a new file; or " +
-		c.startOver() + "; or run the job once with --adopt, which loses the changed rows; " +
-		"or once with --reread, which appends any unchanged rows a second time"
+	replace := c.startOver()
 	if len(readers) > 0 {
-		advice = RedoAdvice(readers) + ", which replaces the old rows; or " + advice
+		replace = RedoAdvice(readers) + ", which replaces the old rows; or " + replace
 	}
-	if c.Loads {
-		return RereadingAdvice + "; otherwise " + advice
-	}
-	return advice
+	return "if it takes the place of the old version, " + replace + "; if it has only new rows, run the job once with " +
+		"--reread; if it has only the old ones, run it once with --adopt; or restore it, with its modification time " +
+		"or version, and deliver any additions as a new file"
 }
 
 // OtherArguments says how the arguments of an earlier run differ from a run's, and what the user can do about that.

@@ -177,7 +177,7 @@ func (t *Target) CheckNew(files []newfiles.File, chosen Choice) error {
 			original = cmp.Or(original, e.Repeats)
 		}
 		_, isRead := chosen.Recorded[original]
-		isLate := original != "" && !t.Graph.OnlyNew() && !t.Graph.Adopt
+		isLate := original != "" && !t.Graph.OnlyNew()
 		if original != f.Name && (isRead && t.rebuilds() || isLate) {
 			return fault.Stopf("input %s begins with the content of %s, so the %s may double its rows: move it out of "+
 				"the job's input; if equal files are usual, add engine.AllowEqualFiles(DATASET) to the job",

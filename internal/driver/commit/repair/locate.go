@@ -24,7 +24,9 @@ func (c *chooser) locate(r *ledger.Reading) (string, error) {
 	changed := false
 	for _, was := range r.Names {
 		if is, ok := c.listed[was.Name]; ok {
-			names, changed = append(names, is.Name), changed || was.Version != "" && stampOf(is) != stampOf(was)
+			names = append(names, is.Name)
+			isCorrected := was.Head != "" && r.Head != "" && was.Head != r.Head && was.Name == r.Name // and adopted
+			changed = changed || isCorrected || was.Version != "" && stampOf(is) != stampOf(was)
 		}
 	}
 	if changed || len(names) == 0 {
