@@ -20,7 +20,10 @@ import (
 // for people.
 func (j *Job) List(ctx context.Context, partitions int) (l plan.Listing, warnings []string, err error) {
 	for tries := 1; ; tries++ {
-		if l, warnings, err = j.list(ctx, partitions); !errors.Is(err, ledger.ErrOutdated) || tries == maxListings {
+		l, warnings, err = j.list(ctx, partitions)
+		// The record and the ledgers are read one after another, so a commit in between makes outputs seem to disagree.
+		mayBeTorn := tries == 1 && fault.IsStop(err) && len(j.Graph.Sinks()) > 1
+		if !mayBeTorn && !errors.Is(err, ledger.ErrOutdated) || tries == maxListings {
 			return l, warnings, err
 		}
 	}
