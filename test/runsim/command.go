@@ -52,7 +52,7 @@ func (w *world) commandFor(job string, night int64) *command {
 	isNamed := job == mainJob && !w.setup.Has("unnamed")
 	for _, c := range slices.Backward(w.commands) {
 		isSame := c.job == job && c.night == night && c.mode == "" && c.redoes == nil
-		if isSame && c.last.renamed == w.pipeline.renamed && (isNamed || w.resumes(c)) {
+		if isSame && (isNamed || w.resumes(c)) {
 			return c
 		}
 	}

@@ -80,6 +80,7 @@ func TestOvertakenAtEachCall(t *testing.T) {
 	for _, story := range []string{
 		"pipeline store; run; compact store FAULT; night; run",
 		"pipeline table; run; downstream FAULT; downstream",
+		"pipeline table store; run; night; run FAULT; run",
 	} {
 		for call := range listingCalls {
 			s := script.Parse(strings.NewReplacer("FAULT", fmt.Sprint("freeze=0+", call), ";", "\n").Replace(story))

@@ -58,7 +58,9 @@ func (w *world) try(c *command, with pipeline, options script.Event) error {
 	w.tries++
 	p := w.newProcess(c, j)
 	p.config.Resume = w.resumes(c)
-	if c.run == "" || c.id == "" && !p.config.Resume {
+	if c.id != "" && !c.repairs() {
+		c.run = c.id + strings.Repeat("'", j.renamed) // a name belongs to a job
+	} else if c.run == "" || c.id == "" && !p.config.Resume {
 		c.run = fmt.Sprint(cmp.Or(c.id, c.job), ".", p.number)
 	}
 	isRetry := c.args != nil && (c.id != "" || p.config.Resume)

@@ -7,6 +7,8 @@ import (
 	"fletch/engine"
 	"fletch/local"
 	"fletch/report"
+	"fletch/test/runsim/internal/backend"
+	"fletch/test/runsim/internal/oracle"
 	"fletch/test/runsim/internal/sched"
 	"fletch/test/runsim/internal/script"
 )
@@ -54,7 +56,7 @@ func (w *world) unfinishedRuns(job string) (ids []string) {
 	return ids
 }
 
-// abandon plays one try to give up a run that has not succeeded. An output among the options is unreachable.
+// abandon plays one try to give up a run that has not succeeded.
 func (w *world) abandon(e script.Event) {
 	ids := w.unfinishedRuns(jobOf(e))
 	i := chosen(e, ids)
@@ -68,12 +70,13 @@ func (w *world) abandon(e script.Event) {
 	w.abandonRun(jobOf(e), ids[i], e)
 }
 
-// abandonRun gives up a run, which its user then no longer repeats. Without an id, it removes what no run accounts for.
+// abandonRun gives up a run, which its user then no longer repeats. An output among the options is unreachable.
 func (w *world) abandonRun(job, id string, options script.Event) {
 	first := &command{job: job, night: w.supplier.night}
+	var name string
 	for _, r := range w.runs {
 		if r.id == id {
-			first = r.first
+			first, name = r.first, r.name
 		}
 	}
 	t := w.newTool(first, options, "abandon "+id, id)
@@ -84,10 +87,22 @@ func (w *world) abandonRun(job, id string, options script.Event) {
 	t.use = func(ctx context.Context, job *engine.Job) error {
 		_, err := local.Abandon(ctx, job, t.config, func(string) bool { return true })
 		for _, c := range w.commands {
-			c.done = c.done || err == nil && (c == first || id != "" && c.id == id)
+			c.done = c.done || err == nil && (c == first || c.id == id)
 		}
 		return err
 	}
 	w.model.Unusual()
-	t.start(t)
+	isUndisturbed := w.scheduler.Quiet() && len(options) <= 1 && w.onlyUnusual("abandon")
+	if t.start(t); isUndisturbed && t.err == nil && name != "" {
+		w.checkDiscarded(name, t.job)
+	}
+}
+
+// checkDiscarded requires that no database has staged rows of an abandoned run.
+func (w *world) checkDiscarded(run string, j *job) {
+	for _, o := range j.outputs {
+		if db, ok := o.Output.(*backend.Database); ok && db.Stages(run) && !w.happened("delay", "freeze", "stall") {
+			w.report(&oracle.Violation{Kind: "stray", Detail: o.name + " has staged rows of " + run})
+		}
+	}
 }

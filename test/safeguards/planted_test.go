@@ -24,22 +24,24 @@ var planted = []file{
 		{"a commit is not completed first", `if «inTheWay» &&`, "false", simulator},
 	}},
 	{"internal/driver/commit/decide/outputs.go", []safeguard{
-		{"a run's name is not recognised", `case «d.label != ""» && slices`, "false", simulator},
+		{"a run's name is not recognised", `switch has := «d.hasRun(n, o)»; {`, "false", simulator},
+		{"a late retry replaces a later run", `case has || «d.isOvertaken(n)»:`, "false", simulator},
 		{"a lost output is not computed again", `case «o.State == runs.Lost»,`, "false", simulator},
 		{"the record is trusted for a removed output", `(«!canBeAsked» ||`, "true", simulator},
-		{"a truncated table causes no warning", `case «v.Truncated»:`, "false", simulator},
 	}},
 	{"internal/driver/commit/decide/files.go", []safeguard{
-		{"a retry keeps an outdated list", `case «changed || pinned.Rebased(n, l.Originals)»:`, "false", simulator},
-		{"a retry does not name late files", `«d.Pinned != nil» && len(late)`, "false", simulator},
+		{"half a commit goes on with a changed file", `case «d.Partial && changed != nil»:`, "false", simulator},
+		{"the retry of a load leaves out late files", `case changed != nil, «len(l.Late) > 0»:`, "false", simulator},
 	}},
 	{"internal/base/files/newfiles/judge.go", []safeguard{
-		{"a changed file is read again", `case «e.Known»:`, "false", simulator},
-		{"a file that only some outputs have is skipped", `&& «lacking != nil»:`, "false", simulator},
-		{"a compressed file is read again", `case «duplicated || twin.Gone || relocated»:`, "false", simulator},
-		{"a full load is repeated", `case «e.Load != nil» &&`, "false", simulator},
-		{"unread parts of a compaction are skipped", `&& «!lineage.Unread» && !e.Known`, "true", simulator},
-		{"a rebuilt input is read again", `case «lineage.Rebuilt» &&`, "false", simulator},
+		{"a load reads a consumed file", `case «e.Consumed && c.Loads» &&`, "false", simulator},
+		{"other arguments skip a file", `case «e.Other != nil» &&`, "false", simulator},
+		{"a changed file is read again", `case «e.Changed»:`, "false", simulator},
+		{"consumed parts of a compaction are read again", `case «e.Mixed»:`, "false", simulator},
+		{"a copy is read", `case !f.MayRepeat && «e.Repeats != ""»:`, "false", simulator},
+		{"a load is repeated", `case «e.Load != nil» &&`, "false", simulator},
+		{"a renamed job reads its files again", `case «e.Rival != ""»:`, "false", simulator},
+		{"two equal new files are read", `case «f.Repeats != ""»:`, "false", simulator},
 	}},
 	{"internal/driver/commit/decide/repair.go", []safeguard{
 		{"a redo has the present time", `if «d.Target.Submitted != g.Submitted» {`, "false", simulator},
@@ -57,11 +59,19 @@ var planted = []file{
 	{"internal/driver/commit/steps/abandon.go", []safeguard{
 		{"an abandoned run stays staged", `«a.discard(ctx, n, o.ID)»`, "nil", simulator},
 	}},
-	{"internal/driver/commit/decide/gaps.go", []safeguard{
-		{"a gap is not named", `if «d.fills(n, gap)»`, "true", simulator},
+	{"internal/driver/commit/decide/ledgers.go", []safeguard{
+		{"an output lags", `; «len(lacks) > 0» {`, "false", simulator},
+		{"a restore has undone a load", `; «len(undone) > 0» {`, "false", simulator},
+		{"a late retry upserts", `if «d.Retries» && Upserts`, "false", simulator},
+	}},
+	{"internal/base/files/newfiles/outputs.go", []safeguard{
+		{"a reader keeps replaced rows", `if «len(c.Stale) == 0» {`, "true", simulator},
+	}},
+	{"format/internal/tablesink/others.go", []safeguard{
+		{"a rebuild erases another program's rows", `if err != nil || «evidence == ""» {`, "true", simulator},
 	}},
 	{"format/internal/tablesink/removal.go", []safeguard{
-		{"a redo leaves the old rows in a table", `if !r.All && «len(r.Files) == 0» {`, "true", simulator},
+		{"a redo leaves the old rows in a table", `removesRun := !r.All && «len(r.Files) > 0»`, "false", simulator},
 	}},
 	{"internal/base/files/ledger/position.go", []safeguard{
 		{"two jobs share a position", `p.IsNew && «len(readers) > 0» {`, "false", simulator},

@@ -48,6 +48,13 @@ func (d *Database) Rows() (rows []oracle.Row, _ error) {
 	return rows, nil
 }
 
+// Stages reports whether it has staged rows of a run.
+func (d *Database) Stages(run string) bool {
+	return slices.ContainsFunc(slices.Concat(slices.Collect(maps.Values(d.staged))...), func(r Row) bool {
+		return r.Run == run
+	})
+}
+
 // HasState reports whether Fletch has stored anything in it.
 func (d *Database) HasState() bool { return len(d.values) > 0 }
 

@@ -70,7 +70,7 @@ type place struct {
 type state struct {
 	rows, ghosts []Row    // ghosts count as written, but were deleted or upserted over
 	undone       []Row    // rows that a table's own restore has taken back
-	succeeded    []string // runs
+	succeeded    []string // runs, each with its outputs
 }
 
 // offer says since when a source has had a record. It still has it if the other fields are zero.
@@ -250,7 +250,7 @@ func (m *Model) adds(t *Try, name string, next state, added []Row) *Violation {
 			return violation("torn", name, r.Record)
 		case copies > max(source.copies[r.ID], count(p.rows, r.ID)):
 			return violation("doubled", name, r.Record)
-		case !t.repairs() && slices.Contains(p.succeeded, t.Run):
+		case !t.repairs() && slices.Contains(p.succeeded, fmt.Sprint(t.Run, t.Outputs)):
 			return violation("repeated", name, r.Record)
 		}
 	}
@@ -311,7 +311,7 @@ func (m *Model) Succeed(t *Try) *Violation {
 		if v := cmp.Or(m.missing(t, name, p.state, nil), m.outdated(t, name), m.lagging(t, name)); v != nil {
 			return v
 		}
-		p.succeeded, p.durable = append(slices.Clip(p.succeeded), t.Run), len(p.history)-1
+		p.succeeded, p.durable = append(slices.Clip(p.succeeded), fmt.Sprint(t.Run, t.Outputs)), len(p.history)-1
 	}
 	return nil
 }
