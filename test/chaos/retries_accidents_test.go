@@ -33,6 +33,9 @@ var (
 	}
 )
 
+// isSurvived reports whether the first try goes on after the accident.
+func (a accident) isSurvived() bool { return a.name == "executor" || a.name == "submitter" }
+
 func (r *trial) killProcess(s step) launch {
 	r.killAt(s, r.process("monday"))
 	return r.process

@@ -181,6 +181,8 @@ func (r *trial) storm(c retry, exist bool) {
 		r.expect(r.records)
 	case r.source == "table" && !c.decided: // a table is read again, unless the first try goes on or has left a checkpoint
 		r.expect(original, r.records)
+	case r.source == "files" && !c.decided && !c.isSurvived(): // no later run would read the late files of a load
+		r.expect(r.records)
 	default:
 		r.expect(original)
 	}
