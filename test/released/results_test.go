@@ -66,7 +66,8 @@ func outputs(t *testing.T, dir string) []byte {
 	return all.Bytes()
 }
 
-// withoutJob returns a manifest without the job's ID, which differs in each run, and without what depends on the words in the quarantine.
+// withoutJob returns a manifest without the job's ID and the record of its commit, which differ in each run, and
+// without what depends on the words in the quarantine.
 func withoutJob(t *testing.T, text []byte) []byte {
 	t.Helper()
 	var manifest map[string]any
@@ -77,6 +78,13 @@ func withoutJob(t *testing.T, text []byte) []byte {
 		t.Errorf("the manifest names no job: %s", text)
 	}
 	delete(manifest, "job")
+	delete(manifest, "commits")
+	if positions, ok := manifest["positions"].(map[string]any); ok {
+		delete(positions, "fletch.ledger")
+		if len(positions) == 0 {
+			delete(manifest, "positions")
+		}
+	}
 	if quarantine, ok := manifest["quarantine"].(map[string]any); ok {
 		delete(quarantine, "bytes")
 		delete(quarantine, "crc32c")
