@@ -58,7 +58,8 @@ if predates 1.9; then
 	sed -i -e '/"fletch\/format\/source"/d' -e 's/sourceopt\./jsonio./' "$tests/pipeline_test.go"
 fi
 if predates 1.11; then
-	find "$tests" -name '*.go' -exec sed -i -E -e "$move_object" -e 's#"fletch/internal/(base|driver)/#"fletch/internal/#' \
+	find "$tests" -name '*.go' -exec sed -i -E -e "$move_object" \
+		-e 's#"fletch/internal/(base|driver)/#"fletch/internal/#' \
 		-e 's#"fletch/internal/diag/faulttest"#"fletch/fault/faulttest"#' {} +
 fi
 rm "$tests/masters/earlier_test.go" # it records nothing

@@ -53,8 +53,8 @@ func (d *decider) checkRuns(n *plan.Node, v *ledger.View) {
 		d.disagree(fmt.Sprintf("a restore of %s has undone %s", n.Sink.Path, describeRuns(undone)),
 			d.catchUp(undone)+adoptAdvice)
 	} else if len(v.Skips) > 0 && d.graph.OnlyNew() {
-		d.disagree(fmt.Sprintf("%s lacks the rows of runs that were abandoned (%s)", n.Sink.Path, units.List(v.Skips, 3)),
-			newfiles.RebuildAdvice+adoptAdvice)
+		cause := fmt.Sprintf("%s lacks the rows of runs that were abandoned (%s)", n.Sink.Path, units.List(v.Skips, 3))
+		d.disagree(cause, newfiles.RebuildAdvice+adoptAdvice)
 	}
 }
 
