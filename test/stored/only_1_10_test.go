@@ -116,7 +116,7 @@ func TestNamedLoadsAfter110(t *testing.T) {
 		p.wantHalfCommitted(t)
 		load(t, 2).succeed(t)
 		wantDays(t, 2, p.outputs...)
-		p.rereadOnce(t, load(t, 3), "without recording the content")
+		p.rereadOnce(t, load(t, 3), "has loaded without recording their content")
 		load(t, 4).succeed(t)
 
 		p.wantNoCommit(t, func() { load(t, 1).succeed(t) })
