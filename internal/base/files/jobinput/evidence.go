@@ -21,7 +21,8 @@ import (
 func (t *trackedFiles) examine(ctx context.Context) error {
 	limit := t.scope.Limit
 	isRestored := slices.ContainsFunc(t.Outputs, func(o newfiles.Output) bool { return len(o.Restored) > 0 })
-	mayBeRenamed := slices.ContainsFunc(t.positions, func(p *ledger.Position) bool { return p.IsNew && p.Index.Len() > 0 })
+	joinsOthers := func(p *ledger.Position) bool { return p.IsNew && p.Index.Len() > 0 }
+	mayBeRenamed := slices.ContainsFunc(t.positions, joinsOthers)
 	needsAll := isRestored || mayBeRenamed || t.scope.Adopt || t.scope.Reread || t.needsConsumed()
 	for i := range t.Files {
 		f := &t.Files[i]

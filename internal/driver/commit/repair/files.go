@@ -140,7 +140,7 @@ func (c *chooser) ownReadings(o *Output) (own []*ledger.Reading) {
 			own = append(own, r)
 		}
 	}
-	if c.rebuilds() || slices.ContainsFunc(c.Outputs, func(o *Output) bool { return len(o.Redone) > 0 }) {
+	if !c.isUndone() {
 		return own
 	}
 	e := c.origins[0]
@@ -150,6 +150,11 @@ func (c *chooser) ownReadings(o *Output) (own []*ledger.Reading) {
 		}
 	}
 	return own
+}
+
+// isUndone reports whether it is the redo of a run that no output has.
+func (t *Target) isUndone() bool {
+	return !t.rebuilds() && !slices.ContainsFunc(t.Outputs, func(o *Output) bool { return len(o.Redone) > 0 })
 }
 
 func isOwn(o *Output, r *ledger.Reading) bool {
@@ -166,7 +171,14 @@ func some(names []string) string {
 // CheckNew stops a repair that would read a file for the first time although it repeats another one. files has the
 // evidence about the chosen files. A rebuild keeps no rows, so only the files that it reads count.
 func (t *Target) CheckNew(files []newfiles.File, chosen Choice) error {
+	replaced := map[string]bool{} // the files whose rows the repair removes
+	for _, name := range t.Inputs() {
+		replaced[name] = true
+	}
 	for _, f := range files {
+		if err := t.checkUndone(f); err != nil {
+			return err
+		}
 		in := chosen.Recorded[f.Name]
 		isMovedOrSkipped := in.Use != ledger.Consumed || in.Was != ""
 		if f.MayRepeat || isMovedOrSkipped {
@@ -177,11 +189,25 @@ func (t *Target) CheckNew(files []newfiles.File, chosen Choice) error {
 			original = cmp.Or(original, e.Repeats)
 		}
 		_, isRead := chosen.Recorded[original]
-		isLate := original != "" && !t.Graph.OnlyNew()
-		if original != f.Name && (isRead && t.rebuilds() || isLate) {
+		keepsOriginal := original != "" && (isRead || !replaced[original])
+		if original != f.Name && (isRead && t.rebuilds() || keepsOriginal && !t.Graph.OnlyNew()) {
 			return fault.Stopf("input %s begins with the content of %s, so the %s may double its rows: move it out of "+
 				"the job's input; if equal files are usual, add engine.AllowEqualFiles(DATASET) to the job",
 				f.Name, original, t.Graph.Repair())
+		}
+	}
+	return nil
+}
+
+// checkUndone refuses the redo of an undone run if a later one has read its file under another name.
+func (t *Target) checkUndone(f newfiles.File) error {
+	for _, e := range f.Evidence {
+		original := e.Was
+		if !f.MayRepeat {
+			original = cmp.Or(original, e.Repeats)
+		}
+		if original != "" && t.isUndone() {
+			return t.Refuse("an output has the rows of %s from %s", f.Name, original)
 		}
 	}
 	return nil

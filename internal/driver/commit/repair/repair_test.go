@@ -268,3 +268,31 @@ func TestRebuildOfEqualFiles(t *testing.T) {
 		}
 	}
 }
+
+// After a restore, a later run has read the file of "mon" as /in/old/a.
+func TestRedoOfAnUndoneRun(t *testing.T) {
+	moved := ledger.Evidence{Consumed: true, Was: "/in/old/a"}
+	for _, c := range []struct {
+		name             string
+		evidence         ledger.Evidence
+		isUndone, isStop bool
+	}{
+		{name: "it has moved back", evidence: moved, isUndone: true, isStop: true},
+		{name: "it was copied back", evidence: ledger.Evidence{Repeats: "/in/old/a"}, isUndone: true, isStop: true},
+		{name: "no run has read it", isUndone: true},
+		{name: "the output has the run", evidence: moved},
+	} {
+		target, err := repair.Find(scenario{entries: entries(run("mon", "a"))}.request(t, plan.Redo))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if c.isUndone {
+			target.Outputs[0].Redone = nil
+		}
+		listed := []newfiles.File{{Input: file("a"), Evidence: []ledger.Evidence{c.evidence}}}
+		chosen := repair.Choice{Recorded: map[string]ledger.Input{"/in/a": {}}}
+		if err := target.CheckNew(listed, chosen); fault.IsStop(err) != c.isStop {
+			t.Errorf("%s: the error is %v", c.name, err)
+		}
+	}
+}
