@@ -44,6 +44,8 @@ type Entry struct {
 	Revisions []string `json:"revisions,omitempty"`
 	// Skips is that of the job's summary. Only entries of format 1 have it.
 	Skips map[string]int64 `json:"skips,omitempty"`
+	// Keeps has the outputs upstream whose replaced parts had other rows than the new ones, as --reread has asserted.
+	Keeps []string `json:"keeps,omitempty"`
 	// Unlisted says that the inputs are missing, because there were too many.
 	Unlisted bool `json:"unlisted,omitempty"`
 
@@ -131,7 +133,12 @@ func (r Run) sharesName(other Run) bool {
 // Repeats reports whether a run is an earlier one of its name again, although its arguments differ. Names are scoped by
 // outputs, so runs that share only some of these may be different ones, such as one for each customer.
 func (r Run) Repeats(earlier Run) bool {
-	return slices.Equal(r.Outputs, earlier.Outputs) || r.Sources == earlier.Sources && Nested(r.Outputs, earlier.Outputs)
+	return r.HasOutputsOf(earlier) || r.Sources == earlier.Sources && Nested(r.Outputs, earlier.Outputs)
+}
+
+// HasOutputsOf reports whether two runs have the same outputs.
+func (r Run) HasOutputsOf(other Run) bool {
+	return len(r.Outputs) == len(other.Outputs) && Nested(r.Outputs, other.Outputs)
 }
 
 // Nested reports whether one set of outputs contains the other.

@@ -65,6 +65,11 @@ func (u *Upstream) Replacement(name string) *Entry {
 	return u.rebuild
 }
 
+// HasReplaced reports whether a vanished part belongs to none of the rows that the output has.
+func (u *Upstream) HasReplaced(name string) bool {
+	return u.Contains(name) && len(u.Entries) > 0 && !u.Has(u.writers[name]) && !u.known[name]
+}
+
 // HasRowsOf reports whether other parts stand for a vanished one, after a repair, a compaction, or a fresh start of an
 // incremental job.
 func (u *Upstream) HasRowsOf(name string) bool {

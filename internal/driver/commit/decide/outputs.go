@@ -72,7 +72,7 @@ func (d *decider) hasRun(n *plan.Node, o runs.Output) bool {
 // isOwnRun reports whether an entry of the run's name is of the same command, apart from spellings and ignored flags.
 func (d *decider) isOwnRun(e ledger.Entry) bool {
 	c := d.facts.Command
-	samePlaces := e.Sources == c.Sources && slices.Equal(e.Outputs, c.Outputs)
+	samePlaces := e.Sources == c.Sources && c.HasOutputsOf(e.Run)
 	sameFlags := e.Flags != nil && len(c.Flags.ChangedSince(e.Flags)) == 0
 	return samePlaces && sameFlags && !d.spec.Finishes
 }

@@ -53,7 +53,7 @@ func (d *decider) repairRequest() repair.Request {
 	for _, n := range d.graph.CommitOrder() {
 		r.Outputs = append(r.Outputs, &repair.Output{
 			Node:    n,
-			Key:     ledger.OutputKey(runs.Key(d.graph, n)),
+			Key:     runs.OutputKey(d.graph, n),
 			View:    d.ledgerOf(n),
 			History: d.facts.Histories[n.ID],
 		})

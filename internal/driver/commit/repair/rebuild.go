@@ -76,7 +76,7 @@ func (c *chooser) chooseAll() error {
 			switch {
 			case err != nil:
 				return err
-			case name == "" && r.Use != ledger.Skipped && !c.needsNoFile(r) && !c.hasSuccessor(r):
+			case name == "" && r.Use != ledger.Skipped && !c.needsNoFile(r) && !c.isSuperseded(o, r):
 				c.gone = append(c.gone, r)
 			case name != "" && copies[name] == "":
 				c.Recorded[name] = ledger.Input{}
@@ -100,6 +100,19 @@ func (c *chooser) chooseAll() error {
 		}
 	}
 	return nil
+}
+
+// isSuperseded reports whether the listed parts of an output upstream take the place of a vanished one. They do unless
+// the user has said that a replacement there had other rows.
+func (c *chooser) isSuperseded(o *Output, r *ledger.Reading) bool {
+	for _, u := range c.Upstreams {
+		keeps := func(e *ledger.Entry) bool { return e.Number > r.Entry.Number && slices.Contains(e.Keeps, u.Name) }
+		isReplaced := func(in ledger.Input) bool { return u.HasReplaced(in.Name) && c.listsBeside(u, in.Name) }
+		if slices.ContainsFunc(r.Names, isReplaced) {
+			return !slices.ContainsFunc(o.History.Present(), keeps)
+		}
+	}
+	return c.hasSuccessor(r)
 }
 
 // countUnnamed counts the consumed files without an entry of their own that are accounted for.

@@ -210,6 +210,13 @@ func Key(g *plan.Graph, sink *plan.Node) string {
 	return fmt.Sprintf("%s%d/%d", destinationKey(sink), slices.IndexFunc(sharing, func(n *plan.Node) bool { return n.ID == sink.ID })+1, len(sharing))
 }
 
+// OutputKey returns what ledger.Run.Outputs has for a sink. Unlike Key, it does not depend on a final slash.
+func OutputKey(g *plan.Graph, sink *plan.Node) string {
+	dir, options := plan.SplitOptions(sink.Sink.Path)
+	trimmed := hash(fileref.WithoutSingleWriter(strings.TrimRight(dir, "/") + options))
+	return ledger.OutputKey(trimmed + strings.TrimPrefix(Key(g, sink), pathKey(sink)))
+}
+
 // destinationKey returns the beginning of a sink's key, which itself begins with the hash of its path.
 func destinationKey(sink *plan.Node) string {
 	return fmt.Sprintf("%s.%x.", pathKey(sink), sink.Destination().Address)

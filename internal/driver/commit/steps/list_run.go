@@ -139,7 +139,7 @@ func (l *lister) compareLedgers(ctx context.Context) error {
 		if l.graph.Repair() != "" || n.Replaces() || n.WritesFiles() && !n.Appends() {
 			continue
 		}
-		key := ledger.OutputKey(runs.Key(l.graph, n))
+		key := runs.OutputKey(l.graph, n)
 		for _, other := range sinks {
 			if other == sink {
 				continue

@@ -24,9 +24,10 @@ func commandOf(g *plan.Graph) ledger.Run {
 		return r
 	}
 	r.Name, r.Sources = g.Run.ID, shortHash(fmt.Sprint(runs.SourceKeys(g)))
-	for _, key := range runs.SinkKeys(g) {
-		r.Outputs = append(r.Outputs, ledger.OutputKey(key))
+	for _, n := range runs.Sinks(g) {
+		r.Outputs = append(r.Outputs, runs.OutputKey(g, n))
 	}
+	slices.Sort(r.Outputs)
 	return r
 }
 
@@ -152,6 +153,11 @@ func (l *lister) entry(n *plan.Node) ledger.Entry {
 	e.Agreed = l.facts.Ledgers[n.ID] != nil && e.Repair != plan.Redo && e.Kind != ledger.Copy
 	if e.Repair != "" {
 		e.Repaired, e.Redoes = l.facts.Now.UnixNano(), d.Target.Commits(n.ID)
+	}
+	for _, s := range l.facts.Listing.Tracked.Stale {
+		if g.Run.Reread {
+			e.Keeps = append(e.Keeps, s.Upstream)
+		}
 	}
 	e.Rewrites = slices.ContainsFunc(l.roots(), func(source *plan.Node) bool { return rewrites(n, source) })
 	if d.Retries { // the job may finish the run of another command

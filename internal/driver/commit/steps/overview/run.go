@@ -116,7 +116,7 @@ func (r *run) isExpectedIn(g *plan.Graph, sink *plan.Node) bool {
 	if r.job == g.Job && !slices.ContainsFunc(entries, rewrites) {
 		return true
 	}
-	key := ledger.OutputKey(runs.Key(g, sink))
+	key := runs.OutputKey(g, sink)
 	return slices.ContainsFunc(entries, func(e *ledger.Entry) bool { return slices.Contains(e.Outputs, key) })
 }
 
