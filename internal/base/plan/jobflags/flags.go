@@ -9,10 +9,17 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
 	"fletch/internal/base/plan"
+)
+
+// A password selects no rows, and its digest would let whoever reads an output confirm a guess.
+var (
+	passwordFlag    = regexp.MustCompile(`(?i)(passw(or)?d|passphrase|pwd)$`)
+	passwordSetting = regexp.MustCompile(`(?i)(\b(?:password|pwd)=)[^\s&;,]*`)
 )
 
 // Flags returns the flags of the job that has a graph, or nil if it has none. ignored has the names of the flags that
@@ -30,12 +37,12 @@ func (c CommandLine) Flags(g *plan.Graph, ignored []string, dir string) plan.Fla
 	byFlag := c.values(isIgnored)
 	var kinds []string
 	for _, name := range slices.Backward(slices.Sorted(maps.Keys(byFlag))) { // the arguments without a flag come last
-		if isIgnored(name) {
+		if isIgnored(name) || passwordFlag.MatchString(name) {
 			continue
 		}
 		var values []string
 		for _, value := range byFlag[name] {
-			if value = names.normalize(value); strings.HasSuffix(value, ":"+leftOut) {
+			if value = names.normalize(passwordSetting.ReplaceAllString(value, "$1")); strings.HasSuffix(value, ":"+leftOut) {
 				kinds = append(kinds, digest([]string{value}))
 			} else {
 				values = append(values, value)

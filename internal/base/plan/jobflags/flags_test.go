@@ -83,7 +83,9 @@ func TestEqualCommands(t *testing.T) {
 			"--db pg://h/d | db=pg://h/d", "--db pg://me:new@h:1/d?ssl=no | db=pg://me:new@h:1/d?ssl=no",
 			"--db host=h | db=host=h",
 		},
-		"password": {"--db pg://me@h/d", "--db pg://me:old@h/d", "--db pg://me:n:e@w@h/d"},
+		"password":          {"--db pg://me@h/d", "--db pg://me:old@h/d", "--db pg://me:n:e@w@h/d"},
+		"password flag":     {"--a 1", "--a 1 --password x", "--a 1 --db-password=y"},
+		"password in a DSN": {"--db host=h;password=x", "--db host=h;password=y"},
 		"lookup": {
 			"--with c.csv | new=in read=c.csv", "--with ./c.csv | new=in read=./c.csv",
 			"--with file:///work/c.csv | new=in read=file:///work/c.csv",
