@@ -84,6 +84,9 @@ type prefix struct {
 // prefixesOf returns the proper prefixes of a text that have one of some anchor levels, and could be whole files. In
 // UTF-8 text, these end at a line break.
 func prefixesOf(text []byte, levels []int) (all []prefix) {
+	if bytes.HasPrefix(text, []byte("PAR1\x15")) { // Parquet ends with its footer, so it never grows by appending
+		return nil
+	}
 	text = text[:min(len(text), headBytes)]
 	isBreak := func(b byte) bool { return b == '\n' || b == '\r' }
 	hasLines := bytes.IndexByte(text, 0) < 0 && utf8.Valid(text[:max(len(text)-utf8.UTFMax, 0)])

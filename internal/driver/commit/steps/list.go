@@ -44,6 +44,7 @@ func (j *Job) list(ctx context.Context, partitions int) (l plan.Listing, warning
 	search, err := ls.load(ctx) // first, because the inputs of a resumed job may depend on its time
 	defer func() {
 		if err != nil {
+			err = ls.withDoubtfulFiles(ctx, err)
 			ls.noteFailure(ctx)
 		}
 		err = errors.Join(ls.facts.CompleteRefusal(err), ls.ledgers.close())

@@ -212,6 +212,23 @@ func (l *lister) listFiles(ctx context.Context) (*jobinput.Listing, error) {
 	return files, nil
 }
 
+// withDoubtfulFiles completes a stop for a table or a connector that has come before the files were listed. The flag
+// that answers it would apply to doubtful files too.
+func (l *lister) withDoubtfulFiles(ctx context.Context, err error) error {
+	isUnlisted := l.facts.Listing == nil && len(l.facts.Roots) > 0
+	if !fault.IsStop(err) || !isUnlisted || !l.decision.Admitted {
+		return err
+	}
+	files, failed := l.listFiles(ctx)
+	if failed == nil && len(files.Tracked().Outputs) > 0 {
+		_, failed = newfiles.Choose(files.Tracked(), newfiles.RequestOf(l.graph))
+	}
+	if !fault.IsStop(failed) {
+		return err
+	}
+	return newfiles.Stop(err, failed)
+}
+
 // listLoaded finds the inputs that the entries record without tracking them.
 func (l *lister) listLoaded(files *jobinput.Listing) {
 	listing := l.facts.Listing
