@@ -136,6 +136,26 @@ func (d *decider) checkDestinations() error {
 	return nil
 }
 
+// checkModes stops a job before it appends what its run has staged to replace an output, or the other way round. A table
+// stages the mode with its rows, and a directory refuses to be replaced by the parts of an append.
+func (d *decider) checkModes() error {
+	for _, n := range d.graph.CommitOrder() {
+		o := d.own.Output(runs.Key(d.graph, n))
+		if !o.Pending() || o.Update == nil || d.own.Repair == plan.Rebuild || n.WritesTable() || d.hasCommit(n, o) {
+			continue
+		}
+		differs := o.Update.Replaces != n.Replaces()
+		if n.WritesFiles() {
+			differs = o.Update.Replaces && n.Appends()
+		}
+		if differs {
+			return fault.Stopf("%v has not finished its commit to %s, and only one of it and this job replaces that "+
+				"output: repeat its command as it was; or %s", d.own, n.Sink.Path, abandonAdvice(d.own))
+		}
+	}
+	return nil
+}
+
 // withWayOut completes the stop of a job that has to compute an output to finish another run. Before a repair, the
 // stop's own advice may be that very repair.
 func (d *decider) withWayOut(err error) error {

@@ -23,6 +23,9 @@ func (d *decider) chooseRun() error {
 	if err := d.identify(); err != nil {
 		return err
 	}
+	if err := d.checkModes(); err != nil {
+		return err
+	}
 	if d.own.IsRepairing() && d.own.PendingIn(d.sinks) {
 		return d.finishRepair()
 	}
