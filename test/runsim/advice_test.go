@@ -37,7 +37,9 @@ var stops = []struct {
 	{"table; run; gzip; night; run", []way{{adopts, "run adopt"}}},
 	{"remote-input dir; run; archive; night; run", []way{{adopts, "run adopt"}}},
 	{"daily dir; run; copy; run", []way{{adopts, "run adopt"}}},
-	{"dated equal dir; run; night; run", []way{{`add engine.AllowEqualFiles\(`, "declare"}, {rereads, "run reread; declare"}}},
+	{"dated equal dir; run; night; run", []way{
+		{`add engine.AllowEqualFiles\(`, "declare"}, {rereads, "run reread; declare"},
+	}},
 	{"daily lookup db; run; night; run", []way{{`add engine.AllowRereading\(`, "declare"}}},
 	{"dir; add-output dir inside; run", []way{{"write elsewhere", "undo"}}},
 
@@ -66,6 +68,8 @@ var stops = []struct {
 	{"dir db; run kill=2+0; remove db; correct; run; run", []way{
 		{"restore the input", "undo"}, {`redo the run \(--id (\S+) --redo\)`, "redo id=$1"},
 	}},
+	{"dir db; run; refresh named kill=1+0; night; run", []way{{`runs abandon --id (\w+)`, "abandon id=$1"}}},
+	{"db; run; night; run kill=1+0; refresh named", []way{{"repeat its command as it was", "run"}}},
 	{"daily upsert db; run bug; night; run; run yesterday", []way{{`runs abandon --id (\w+)`, "abandon id=$1"}}},
 	{"dir db; run; redo reject; night; run", []way{{`repeat it \(--id (\S+) --redo\)`, "redo id=$1"}}},
 
@@ -87,7 +91,7 @@ func parseStory(story string) script.Script {
 	return script.Parse(strings.ReplaceAll(story, ";", "\n"))
 }
 
-// TestAdvice does what each stop says. After that, the pipeline must go on without further help, and with the right rows.
+// TestAdvice does what each stop says. The pipeline must then go on with the right rows, and without further help.
 func TestAdvice(t *testing.T) {
 	for _, stop := range stops {
 		for _, way := range stop.ways {

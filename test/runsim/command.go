@@ -31,6 +31,7 @@ type command struct {
 	mode   string // empty, or a way to read all input
 	id     string // the value of --id, or empty
 	redoes *run   // may be nil
+	code   int    // of its first try
 
 	run  string   // what the oracle calls the run of its latest try. Without an id, each try has its own
 	last pipeline // of that try
@@ -67,7 +68,7 @@ func (w *world) commandFor(job string, night int64) *command {
 }
 
 func (w *world) add(c *command) *command {
-	c.last = w.pipeline
+	c.last, c.code = w.pipeline, w.pipeline.code
 	w.commands = append(w.commands, c)
 	return c
 }
@@ -200,6 +201,9 @@ func (w *world) describe(c *command, j *job) oracle.Command {
 		d.Named = c.redoes.first.id != ""
 		d.Tracked = j.onlyNew || d.Named && !j.replaces
 	}
+	if w.setup.Has("checkpoint") { // it may have the rows of an earlier try's code
+		d.Code = c.code
+	}
 	d.Cumulative = d.Tracked && !w.setup.Has("fresh")
 	if j.upstream != nil {
 		d.Source = j.upstream.name
@@ -209,7 +213,8 @@ func (w *world) describe(c *command, j *job) oracle.Command {
 	}
 	for _, o := range j.outputs {
 		d.Outputs = append(d.Outputs, o.name)
-		d.ReplacesAll[o.name] = j.replaces && !(slices.Contains(tableKinds, o.kind) && w.setup.Has("partitioned"))
+		isByRegion := slices.Contains(tableKinds, o.kind) && w.setup.Has("partitioned")
+		d.ReplacesAll[o.name] = j.replaces && !isByRegion
 	}
 	return d
 }

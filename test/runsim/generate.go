@@ -42,6 +42,7 @@ type generator struct {
 	ordinary, repairs bool
 	// What this history draws from:
 	verbs, options []string
+	upheavals      []string // among the verbs
 	faults         []sched.Kind
 	remedy         string
 	atCommits      bool // all faults hit just before or after a commit
@@ -54,13 +55,19 @@ func generate(seed uint64) script.Script {
 	g.pipeline()
 	g.draw()
 	steps := []func(){g.night, g.night, g.night, g.race}
+	if has("replace", "upsert")(g.script[0]) {
+		steps = append(steps, g.retryLate)
+	}
+	if !g.ordinary {
+		steps = append(steps, g.upheave, g.upheave, g.upheaveInCommit)
+	}
 	if g.repairs {
 		steps = append(steps, g.fix, g.fix)
 	}
 	if g.repairs && !g.ordinary {
 		steps = append(steps, g.giveUp)
 	}
-	if g.repairs || g.oneIn(2) {
+	if g.repairs || !g.oneIn(3) {
 		g.add(mainJob)
 		g.add("night")
 	}
@@ -92,7 +99,11 @@ func (g *generator) draw() {
 		g.verbs = slices.DeleteFunc(g.verbs, script.Event(obstaclesToReaders).Has)
 	}
 	if !g.ordinary {
-		g.verbs = append(g.verbs, some(g, g.applicable(upheavals), 1+g.IntN(2))...)
+		g.upheavals = some(g, g.applicable(upheavals), 1+g.IntN(3))
+		g.verbs = append(g.verbs, g.upheavals...)
+	}
+	if !g.ordinary && slices.Contains(g.verbs, compactJob) {
+		g.verbs = append(g.verbs, downstreamJob, compactJob)
 	}
 	if g.repairs {
 		g.verbs = append(g.verbs, "redo")
@@ -166,6 +177,35 @@ func (g *generator) night() {
 	g.add(g.variant("night")...)
 }
 
+// retryLate repeats a failed run after the next one.
+func (g *generator) retryLate() {
+	g.add(mainJob, pick(g, "bug", g.fault(pick(g, g.faults...), false)))
+	g.add("night")
+	g.event(mainJob, g.oneIn(4))
+	g.add(mainJob, "yesterday")
+	g.add("night")
+}
+
+// upheave lets a run meet an upheaval.
+func (g *generator) upheave() {
+	g.event(pick(g, g.upheavals...), g.oneIn(4))
+	g.event(mainJob, g.oneIn(4))
+	g.add("finish", "remedy="+g.remedy)
+	g.add("night")
+}
+
+// upheaveInCommit does so between the commits of a run. The loss of an output makes the run compute again.
+func (g *generator) upheaveInCommit() {
+	g.add(mainJob, g.fault(sched.Kill, true))
+	if g.oneIn(2) {
+		g.add(g.target("remove")...)
+	}
+	if g.oneIn(3) {
+		g.add("arrive")
+	}
+	g.upheave()
+}
+
 // maybe adds any events, or none.
 func (g *generator) maybe() {
 	for len(g.verbs) > 0 && g.oneIn(2) {
@@ -183,6 +223,9 @@ func (g *generator) fix() {
 	if !g.oneIn(3) {
 		g.add(append(slices.Clip(redo), g.fault(pick(g, g.faults...), g.oneIn(2)))...)
 		g.maybe()
+	}
+	if g.oneIn(3) {
+		g.add("deploy")
 	}
 	g.add(redo...)
 }
@@ -267,7 +310,7 @@ func (g *generator) target(name string) script.Event {
 	if job := pick(g, otherJobs...); slices.Contains(v.options, job) && slices.Contains(g.verbs, job) {
 		e = append(e, job)
 	}
-	if slices.Contains(v.options, "back") && g.oneIn(2) && !(g.ordinary && g.script[0].Has("replace")) {
+	if slices.Contains(v.options, "back") && g.oneIn(2) && (!g.ordinary || !g.script[0].Has("replace")) {
 		e = append(e, fmt.Sprint("back=", 1+g.IntN(3)))
 	}
 	switch kind := g.kind(g.script[0]); {

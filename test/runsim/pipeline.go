@@ -179,10 +179,13 @@ func (w *world) deploy(e script.Event) {
 }
 
 // respell writes the paths of the input and the outputs in another way.
-func (w *world) respell(script.Event) { w.pipeline.respelled = !w.pipeline.respelled }
+func (w *world) respell(script.Event) {
+	w.unusualIf(w.isUnfinished(mainJob, secondJob, downstreamJob, compactJob), "respell")
+	w.pipeline.respelled = !w.pipeline.respelled
+}
 
 func (w *world) changeArgument(script.Event) {
-	w.unusualIf(!w.setup.Has("declared"), "argument")
+	w.unusualIf(!w.setup.Has("declared") || w.isUnfinished(mainJob), "argument")
 	w.pipeline.tag++
 	w.undos = append(w.undos, func() { w.pipeline.tag-- })
 }

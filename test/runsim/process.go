@@ -58,8 +58,12 @@ func (w *world) try(c *command, with pipeline, options script.Event) error {
 	w.tries++
 	p := w.newProcess(c, j)
 	p.config.Resume = w.resumes(c)
+	name := c.id + strings.Repeat("'", j.renamed) // a name belongs to a job
+	if i := slices.IndexFunc(w.runs, func(r *run) bool { return r.name == name }); i >= 0 && c.redoes != nil {
+		c.redoes = w.runs[i]
+	}
 	if c.id != "" && !c.repairs() {
-		c.run = c.id + strings.Repeat("'", j.renamed) // a name belongs to a job
+		c.run = name
 	} else if c.run == "" || c.id == "" && !p.config.Resume {
 		c.run = fmt.Sprint(cmp.Or(c.id, c.job), ".", p.number)
 	}
@@ -180,8 +184,10 @@ func (p *process) stamp(submitted time.Time) (try int, name string) {
 	}
 	w, c, id := p.world, p.command, submitted.UTC().Format("20060102T150405.000000Z")
 	if w.runAt[id] == nil {
-		w.runAt[id] = cmp.Or(c.redoes, &run{name: p.try.Run, id: cmp.Or(c.id, id), first: c})
-		w.runs = append(w.runs, w.runAt[id])
+		w.runAt[id] = &run{name: p.try.Run, id: cmp.Or(c.id, id), first: c}
+		if c.redoes == nil { // a redo must not compute with a time of its own
+			w.runs = append(w.runs, w.runAt[id])
+		}
 	}
 	return p.try.Number, w.runAt[id].name
 }

@@ -359,6 +359,7 @@ func (w *world) remount(script.Event) {
 		return
 	}
 	w.drain()
+	w.unusualIf(w.isUnfinished(mainJob), "move") // the arguments change
 	w.supplier.root = "mnt/" + w.supplier.root
 	for _, f := range w.supplier.files {
 		w.move(f, "mnt/"+f.name)

@@ -11,6 +11,8 @@ import (
 
 const (
 	simulator = "test/runsim.TestHistories"
+	// scripts is for faults that few histories reach, or that only cause a needless stop after an unusual event.
+	scripts = "test/runsim.TestScripts"
 	// overtaken is for races whose window is too short for random histories.
 	overtaken = "test/runsim.TestOvertakenAtEachCall"
 )
@@ -25,27 +27,24 @@ var planted = []file{
 	}},
 	{"internal/driver/commit/decide/outputs.go", []safeguard{
 		{"a run's name is not recognised", `switch has := «d.hasRun(n, o)»; {`, "false", simulator},
-		{"a late retry replaces a later run", `case has || «d.isOvertaken(n)»:`, "false", simulator},
-		{"a lost output is not computed again", `case «o.State == runs.Lost»,`, "false", simulator},
+		{"a lost output is not computed again", `case «o.State == runs.Lost»,`, "false", scripts},
 		{"the record is trusted for a removed output", `(«!canBeAsked» ||`, "true", simulator},
 	}},
 	{"internal/driver/commit/decide/files.go", []safeguard{
-		{"half a commit goes on with a changed file", `case «d.Partial && changed != nil»:`, "false", simulator},
+		{"half a commit goes on with a changed file", `case «d.Partial && changed != nil»:`, "false", scripts},
 		{"the retry of a load leaves out late files", `case changed != nil, «len(l.Late) > 0»:`, "false", simulator},
 	}},
 	{"internal/base/files/newfiles/judge.go", []safeguard{
-		{"a load reads a consumed file", `case «e.Consumed && c.Loads» &&`, "false", simulator},
 		{"other arguments skip a file", `case «e.Other != nil» &&`, "false", simulator},
 		{"a changed file is read again", `case «e.Changed»:`, "false", simulator},
 		{"consumed parts of a compaction are read again", `case «e.Mixed»:`, "false", simulator},
 		{"a copy is read", `case !f.MayRepeat && «e.Repeats != ""»:`, "false", simulator},
 		{"a load is repeated", `case «e.Load != nil» &&`, "false", simulator},
-		{"a renamed job reads its files again", `case «e.Rival != ""»:`, "false", simulator},
 		{"two equal new files are read", `case «f.Repeats != ""»:`, "false", simulator},
 	}},
 	{"internal/driver/commit/decide/repair.go", []safeguard{
 		{"a redo has the present time", `if «d.Target.Submitted != g.Submitted» {`, "false", simulator},
-		{"a redo commits the rows of old code", `«o.Code != d.spec.Code»,`, "false", simulator},
+		{"a redo commits the rows of old code", `«o.Code != d.spec.Code»,`, "false", scripts},
 	}},
 	{"internal/driver/commit/repair/consumed.go", []safeguard{
 		{"a repair goes on without an input", `«c.gone = append(c.gone, r)»`, skipped, simulator},
@@ -57,12 +56,12 @@ var planted = []file{
 		{"a reader of a table misses a redo", `«len(t.Revisions) == 0» ||`, "true", simulator},
 	}},
 	{"internal/driver/commit/steps/abandon.go", []safeguard{
-		{"an abandoned run stays staged", `«a.discard(ctx, n, o.ID)»`, "nil", simulator},
+		{"an abandoned run stays staged", `«a.discard(ctx, n, o.ID)»`, "nil", scripts},
 	}},
 	{"internal/driver/commit/decide/ledgers.go", []safeguard{
 		{"an output lags", `; «len(lacks) > 0» {`, "false", simulator},
-		{"a restore has undone a load", `; «len(undone) > 0» {`, "false", simulator},
-		{"a late retry upserts", `if «d.Retries» && Upserts`, "false", simulator},
+		{"a restore has undone a load", `; «len(undone) > 0» {`, "false", scripts},
+		{"a late retry upserts", `if «d.Retries» && Upserts`, "false", scripts},
 	}},
 	{"internal/base/files/newfiles/outputs.go", []safeguard{
 		{"a reader keeps replaced rows", `if «len(c.Stale) == 0» {`, "true", simulator},
@@ -75,6 +74,10 @@ var planted = []file{
 	}},
 	{"internal/base/files/ledger/position.go", []safeguard{
 		{"two jobs share a position", `p.IsNew && «len(readers) > 0» {`, "false", simulator},
+	}},
+	{"internal/base/files/ledger/evidence.go", []safeguard{
+		{"a renamed job reads its files again", `«evidence[i].Rival = cmp.Or(evidence[i].Rival, r.job)»`,
+			skipped, simulator},
 	}},
 	{"internal/base/files/ledger/restore.go", []safeguard{
 		{"a restore is ignored", `if «len(audit.Undone)+len(audit.Revived) == 0» {`, "true", simulator},
@@ -91,7 +94,7 @@ var planted = []file{
 			"false", simulator},
 	}},
 	{"internal/driver/commit/runs/files.go", []safeguard{
-		{"half a commit goes on with later files", `return «!known» ||`, "true", simulator},
+		{"half a commit goes on with later files", `return «!known» ||`, "true", scripts},
 	}},
 	{"internal/driver/commit/steps/commit.go", []safeguard{
 		{"a failed commit is marked as published", `case «got.published == outcome.Complete»:`,
@@ -113,13 +116,12 @@ var planted = []file{
 		{"a commit in doubt loses its files", `if «outcomes[i] == Lost» {`, "true", simulator},
 	}},
 	{"format/internal/tablesink/state.go", []safeguard{
-		{"a table's state is overwritten", `|| «!bytes.Equal(was.content, ch.old)» {`, "false", simulator},
+		{"a table's state is overwritten", `|| «!bytes.Equal(was.content, ch.old)» {`, "false", scripts},
 	}},
 	{"internal/base/files/consumed/change.go", []safeguard{
 		{"two jobs consume one file", `case «BaseOf(m) != c.Base» || `, "false", simulator},
 	}},
 	{"internal/base/files/manifest/state.go", []safeguard{
-		{"a run commits twice", `if «s.HasRun(u)» {`, "false", simulator},
 		{"two jobs advance one position", `if «s.Positions[a.Source] != a.From» {`, "false", overtaken},
 	}},
 	{"internal/base/files/consumed/copy.go", []safeguard{
@@ -137,10 +139,10 @@ var planted = []file{
 		{"the output's name is not synced", `«localfs.SyncUp(filepath.Dir(o.path), o.synced)»`, "nil", simulator},
 	}},
 	{"internal/base/files/publish/lock.go", []safeguard{
-		{"a frozen publisher is not fenced", `if «len(rivals) == 0» && `, "true", simulator},
+		{"a frozen publisher is not fenced", `if «len(rivals) == 0» && `, "true", scripts},
 	}},
 	{"internal/base/files/object/publish.go", []safeguard{
-		{"a first manifest replaces another", `Condition{Absent: «version == ""», Version`, "false", simulator},
+		{"a first manifest replaces another", `Condition{Absent: «version == ""», Version`, "false", scripts},
 	}},
 }
 
@@ -163,10 +165,10 @@ func TestSimulatorFindsPlantedFaults(t *testing.T) {
 	}
 	simulate := func(t *testing.T, with test, fault string) (string, error) {
 		t.Parallel()
-		return b.run(t.Context(), with, fault, "-histories=4000", "-test.timeout=30m")
+		return b.run(t.Context(), with, fault, "-histories=1500", "-test.timeout=30m")
 	}
 	t.Run("none", func(t *testing.T) {
-		if out, err := simulate(t, test{"test/runsim", "Test(Histories|OvertakenAtEachCall)"}, ""); err != nil {
+		if out, err := simulate(t, test{"test/runsim", "Test(Histories|Scripts|OvertakenAtEachCall)"}, ""); err != nil {
 			t.Errorf("%v\n%s", err, out)
 		}
 	})

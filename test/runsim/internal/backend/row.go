@@ -22,7 +22,7 @@ func RowOf(r oracle.Record) Row {
 // Seen returns what the oracle sees of a row.
 func (r Row) Seen() oracle.Row {
 	return oracle.Row{
-		Record: oracle.Record{ID: r.ID, Version: r.Version, File: r.File, Region: r.Region, Origin: r.Origin},
-		Stamp:  oracle.Stamp{Try: r.Try, Code: r.Code, Run: r.Run},
+		ID: r.ID, Version: r.Version, File: r.File, Region: r.Region, Origin: r.Origin,
+		Try: r.Try, Code: r.Code, Run: r.Run,
 	}
 }

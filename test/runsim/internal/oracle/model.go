@@ -240,7 +240,8 @@ func (m *Model) adds(t *Try, name string, next state, added []Row) *Violation {
 			return k.Stamp == r.Stamp || m.overwrites(t, k) && (t.ReplacesAll[name] || k.Region == r.Region)
 		}
 		copies := count(added, r.ID)
-		if t.Tracked && !(t.Upserts && (r.ID == 0 || count(p.rows, r.ID) > 0)) {
+		isUpserted := t.Upserts && (r.ID == 0 || count(p.rows, r.ID) > 0)
+		if t.Tracked && !isUpserted {
 			copies += count(kept, r.ID) + count(next.ghosts, r.ID)
 		}
 		switch {
@@ -347,7 +348,7 @@ func (m *Model) spares(t *Try, s state) bool {
 	rows, began := slices.Concat(s.rows, s.ghosts), m.firstOf(t.target()).start
 	return t.Replaces && m.anyTry(func(x *Try) bool {
 		hasWritten := len(rows) == 0 || slices.ContainsFunc(rows, func(r Row) bool { return r.Try == x.Number })
-		return x.start > began && x.target() != t.target() && hasWritten
+		return max(x.start, x.computed) > began && x.target() != t.target() && hasWritten
 	})
 }
 
@@ -358,7 +359,7 @@ func (m *Model) outdated(t *Try, name string) *Violation {
 		by, o := m.tries[r.Try], m.place(t.Source).offers[r.Record]
 		isOwn := r.Run == t.target() || t.Incremental && t.Redoes == "" && by.Job == t.Job && by.Tracked
 		isWithdrawn := o.fate == Withdrawn && o.until < t.since && t.Selects(r.Record)
-		isUnrepaired := t.repairs() && (p.landed[r.Stamp] < first.start || r.Code < first.Code)
+		isUnrepaired := t.repairs() && (p.landed[r.Stamp] < first.start || r.Code < t.Code)
 		isUnreplaced := t.ReplacesAll[name] && p.landed[r.Stamp] < first.start && r.Try > 0 && !m.spares(t, p.state)
 		if isOwn && (isWithdrawn || isUnrepaired) || !isOwn && isUnreplaced {
 			return violation("outdated", name, r.Record)
@@ -374,8 +375,9 @@ func (m *Model) lagging(t *Try, name string) *Violation {
 		q := m.place(other)
 		for _, r := range slices.Concat(q.rows, q.undone) {
 			by, fate := m.tries[r.Try], m.place(t.Source).offers[r.Record].fate
-			isSettled := max(q.landed[r.Stamp], q.reset, p.reset) < t.since && !t.isRedone
-			isOwed := t.Cumulative && by.Job == t.Job && by.Tracked && fate < Withdrawn && isSettled
+			reset := max(q.reset, p.reset)
+			isSettled := max(q.landed[r.Stamp], reset) < t.since || r.Run == t.Run && reset < t.start
+			isOwed := t.Cumulative && by.Job == t.Job && by.Tracked && fate < Withdrawn && isSettled && !t.isRedone
 			isOlder := func(x Row) bool { return x.Run == r.Run && x.Try < m.firstOf(by.Run).Number }
 			lacksRedo := by.Redoes != "" && slices.Contains(q.rows, r) && slices.ContainsFunc(p.rows, isOlder)
 			if isOwed && (lacksRedo || !m.has(t, p.state, r.Record)) {

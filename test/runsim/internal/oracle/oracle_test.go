@@ -11,7 +11,7 @@ import (
 func rowsOf(m *Model, words []string) (rows []Row) {
 	for _, word := range words {
 		name, number, isStamped := strings.Cut(word, "@")
-		r := Row{Record: Record{File: int64(name[0]), Version: int64(strings.Count(name, "'"))}}
+		r := Row{File: int64(name[0]), Version: int64(strings.Count(name, "'"))}
 		r.ID = r.File*10 + int64(strings.Count(name, "2"))
 		if isStamped {
 			r.Try = int(number[0] - '0')
