@@ -65,7 +65,7 @@ func CurrentOrigin() (o Origin) {
 
 // inFletch reports whether a frame belongs to a package that adds operators on behalf of a job.
 func inFletch(f *runtime.Frame) bool {
-	return hasPrefix(f.Function, "fletch/engine.", "fletch/format/", "fletch/local.") ||
+	return hasPrefix(f.Function, "fletch/engine.", "fletch/format/", "fletch/local.", "fletch/internal/base/plan/jobflags.") ||
 		hasPrefix(f.Function, "fletch/engine/", "fletch/connector.", "fletch/connector/") && !strings.HasSuffix(f.File, "_test.go")
 }
 
