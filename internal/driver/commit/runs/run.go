@@ -3,6 +3,7 @@ package runs
 import (
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -210,9 +211,12 @@ func Key(g *plan.Graph, sink *plan.Node) string {
 	return fmt.Sprintf("%s%d/%d", destinationKey(sink), slices.IndexFunc(sharing, func(n *plan.Node) bool { return n.ID == sink.ID })+1, len(sharing))
 }
 
-// OutputKey returns what ledger.Run.Outputs has for a sink. Unlike Key, it does not depend on a final slash.
+// OutputKey returns what ledger.Run.Outputs has for a sink. Unlike Key, it is the same for all spellings of a path.
 func OutputKey(g *plan.Graph, sink *plan.Node) string {
 	dir, options := plan.SplitOptions(sink.Sink.Path)
+	if path.IsAbs(dir) {
+		dir = path.Clean(dir)
+	}
 	trimmed := hash(fileref.WithoutSingleWriter(strings.TrimRight(dir, "/") + options))
 	return ledger.OutputKey(trimmed + strings.TrimPrefix(Key(g, sink), pathKey(sink)))
 }
