@@ -96,8 +96,12 @@ func maintenance(change func(*world, *output)) func(*world, script.Event) {
 	}
 }
 
-// hidesChanges reports whether an output has the times of stamped runs, without which these have other outputs.
+// hidesChanges reports whether a retry would have no means to notice a change of an output: it is a database without
+// state, or has the times of stamped runs, without which these have other outputs.
 func (w *world) hidesChanges(o *output) bool {
+	if o.isStateless() && w.setup.Has("resume") && !readsNewFiles(w.setup) {
+		return w.isUnfinished(mainJob)
+	}
 	_, isDirectory := o.directory()
 	return isDirectory && w.setup.Has("stamped") && !w.setup.Has("state-dir") && len(w.pipeline.outputs) > 1
 }
