@@ -26,7 +26,7 @@ const (
 
 // mayDouble reports whether an output that is computed again for half a commit may have the file's rows. The try that
 // decided has answered the other doubts.
-func (d doubt) mayDouble() bool { return d == otherArguments || d == divided }
+func (d doubt) mayDouble() bool { return d == otherArguments || d == divided || d == loaded }
 
 // finding is what the outputs say about a file.
 type finding struct {
