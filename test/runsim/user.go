@@ -188,7 +188,7 @@ func (w *world) dropLagging(stopped *command) bool {
 	}
 	fullest := slices.MaxFunc(outputs, func(a, b *output) int { return len(a.rows()) - len(b.rows()) })
 	w.pipeline.outputs = []*output{fullest}
-	w.model.Unusual()
+	w.unusualIf(true, "drop-output")
 	return true
 }
 

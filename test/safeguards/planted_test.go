@@ -67,7 +67,7 @@ var planted = []file{
 		{"a reader keeps replaced rows", `if «len(c.Stale) == 0» {`, "true", simulator},
 	}},
 	{"format/internal/tablesink/others.go", []safeguard{
-		{"a rebuild erases another program's rows", `if err != nil || «evidence == ""» {`, "true", simulator},
+		{"a rebuild erases another program's rows", `if err != nil || «evidence == ""» {`, "true", scripts},
 	}},
 	{"format/internal/tablesink/removal.go", []safeguard{
 		{"a redo leaves the old rows in a table", `removesRun := !r.All && «len(r.Files) > 0»`, "false", simulator},
@@ -104,7 +104,8 @@ var planted = []file{
 		{"half a commit is withdrawn", `if refused && «abandoned» {`, "true", simulator},
 	}},
 	{"internal/driver/commit/steps/commit_connector.go", []safeguard{
-		{"a connector's commit is not recognised", `case err != nil || «l.Manifest.Has(s.to.Update)»:`, "false", simulator},
+		{"a connector's commit is not recognised", `case err != nil || «l.Manifest.Has(s.to.Update)»:`,
+			"false", scripts},
 	}},
 	{"internal/driver/commit/dirstore/put_new.go", []safeguard{
 		{"a table's commit is not synced again", `return «durable.SyncDir(f.String())»`, "nil", simulator},
@@ -165,7 +166,7 @@ func TestSimulatorFindsPlantedFaults(t *testing.T) {
 	}
 	simulate := func(t *testing.T, with test, fault string) (string, error) {
 		t.Parallel()
-		return b.run(t.Context(), with, fault, "-histories=1500", "-test.timeout=30m")
+		return b.run(t.Context(), with, fault, "-histories=2000", "-test.timeout=30m")
 	}
 	t.Run("none", func(t *testing.T) {
 		if out, err := simulate(t, test{"test/runsim", "Test(Histories|Scripts|OvertakenAtEachCall)"}, ""); err != nil {

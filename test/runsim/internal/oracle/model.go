@@ -376,10 +376,10 @@ func (m *Model) lagging(t *Try, name string) *Violation {
 		for _, r := range slices.Concat(q.rows, q.undone) {
 			by, fate := m.tries[r.Try], m.place(t.Source).offers[r.Record].fate
 			reset := max(q.reset, p.reset)
-			isSettled := max(q.landed[r.Stamp], reset) < t.since || r.Run == t.Run && reset < t.start
+			isSettled := max(q.landed[r.Stamp], reset) < t.since || r.Run == t.Run && r.Try <= t.Number && reset < t.start
 			isOwed := t.Cumulative && by.Job == t.Job && by.Tracked && fate < Withdrawn && isSettled && !t.isRedone
 			isOlder := func(x Row) bool { return x.Run == r.Run && x.Try < m.firstOf(by.Run).Number }
-			lacksRedo := by.Redoes != "" && slices.Contains(q.rows, r) && slices.ContainsFunc(p.rows, isOlder)
+			lacksRedo := by.Redoes == r.Run && slices.Contains(q.rows, r) && slices.ContainsFunc(p.rows, isOlder)
 			if isOwed && (lacksRedo || !m.has(t, p.state, r.Record)) {
 				return violation("lagging", name, r.Record)
 			}
