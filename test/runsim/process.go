@@ -64,7 +64,7 @@ func (w *world) try(c *command, with pipeline, options script.Event) error {
 	}
 	if c.id != "" && !c.repairs() {
 		c.run = name
-	} else if c.run == "" || c.id == "" && (!p.config.Resume || j.onlyNew) {
+	} else if c.run == "" || c.id == "" && !p.config.Resume {
 		c.run = fmt.Sprint(cmp.Or(c.id, c.job), ".", p.number)
 	}
 	isRetry := c.args != nil && (c.id != "" || p.config.Resume)
