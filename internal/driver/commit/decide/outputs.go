@@ -65,7 +65,7 @@ func (d *decider) hasRun(n *plan.Node, o runs.Output) bool {
 		return true
 	}
 	storesRun := d.label != "" || d.graph.OnlyNew()
-	canBeAsked := n.WritesFiles() || storesRun && !v.Lost
+	canBeAsked := n.WritesFiles() || d.facts.Erased[o.ID] || storesRun && !v.Lost
 	return o.State == runs.Published && (!canBeAsked || d.mayHaveForgotten(v))
 }
 

@@ -154,18 +154,40 @@ func (l *lister) compareLedgers(ctx context.Context) error {
 	return nil
 }
 
-// findCommits asks the directories about the decided outputs of runs without a name.
+// findCommits asks the directories and the tables about the decided outputs of runs without a name.
 func (l *lister) findCommits(ctx context.Context) (err error) {
-	l.facts.Committed = map[string]bool{}
-	sinks := runs.Sinks(l.graph)
-	for _, run := range l.facts.Runs {
+	f, sinks := &l.facts, runs.Sinks(l.graph)
+	f.Committed, f.Erased = map[string]bool{}, map[string]bool{}
+	for _, run := range f.Runs {
 		for _, o := range run.Outputs {
-			if n := sinks[o.Key]; err == nil && run.Name == "" && o.State != runs.Begun && n != nil && n.WritesFiles() {
-				l.facts.Committed[o.ID], err = publish.PublishedBy(ctx, n.Sink.Path, o.ID)
+			switch n := sinks[o.Key]; {
+			case run.Name != "", o.State == runs.Begun, n == nil:
+			case n.WritesFiles():
+				f.Committed[o.ID], err = publish.PublishedBy(ctx, n.Sink.Path, o.ID)
+			case n.WritesTable() && o.State == runs.Published && !run.Incremental:
+				f.Erased[o.ID], err = l.isErased(ctx, n, o.ID)
+			}
+			if err != nil {
+				return err
 			}
 		}
 	}
-	return err
+	return nil
+}
+
+// isErased reports whether a table was removed since a commit, or restored to before it.
+func (l *lister) isErased(ctx context.Context, n *plan.Node, commit string) (bool, error) {
+	stored, err := l.openLedger(ctx, n)
+	if err != nil {
+		return false, err
+	}
+	defer stored.Close()
+	v, err := stored.View(ctx, l.facts.Command, ledger.Scope{})
+	if err != nil {
+		return false, err
+	}
+	isNew := v.Number == 0 && !v.Foreign && !v.Lost
+	return isNew || v.Undone[commit], nil
 }
 
 // checkNotMoved returns an error if the default place of the record has changed with the job's outputs, and the old one
