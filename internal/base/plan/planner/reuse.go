@@ -45,7 +45,8 @@ func NewReuse(g *plan.Graph, stages []plan.Stage, rulesID string, damaged []int)
 	g = plan.Reordered(g, stages)
 	r := &Reuse{Used: map[int]*plan.Seal{}, Refused: map[int]string{}, graph: g, stages: stages, rulesID: rulesID, before: map[int]*needs{}}
 	r.Skipped, r.Omitted = make([]bool, len(stages)), make([][]int, len(stages))
-	nothingNew, published := g.NothingNew(), g.Published()
+	// A repair without input still needs its tasks: a connector removes rows only in a commit with receipts.
+	nothingNew, published := g.NothingNew() && g.Repair() == "", g.Published()
 	if g.Earlier == nil && !nothingNew && len(published) == 0 {
 		return r
 	}
