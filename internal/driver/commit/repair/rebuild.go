@@ -109,7 +109,7 @@ func (c *chooser) isSuperseded(o *Output, r *ledger.Reading) bool {
 		keeps := func(e *ledger.Entry) bool { return e.Number > r.Entry.Number && slices.Contains(e.Keeps, u.Name) }
 		isReplaced := func(in ledger.Input) bool { return u.HasReplaced(in.Name) && c.listsBeside(u, in.Name) }
 		if slices.ContainsFunc(r.Names, isReplaced) {
-			return !slices.ContainsFunc(o.History.Present(), keeps)
+			return !slices.ContainsFunc(o.History.Entries, keeps)
 		}
 	}
 	return c.hasSuccessor(r)
