@@ -72,5 +72,3 @@ func names(part, name string) bool {
 	}
 	return part != "" && !strings.ContainsRune(`*?[{`, rune(part[0])) && doublestar.MatchUnvalidated(part, name)
 }
-
-var everything = New("")

@@ -60,9 +60,7 @@ func (c CommandLine) values(isIgnored func(name string) bool) map[string][]strin
 		arg := rest[0]
 		rest = rest[1:]
 		if arg == "--" {
-			for _, arg := range rest {
-				values[""] = append(values[""], arg)
-			}
+			values[""] = append(values[""], rest...)
 			break
 		}
 		name, value, hasValue := c.cutFlag(arg)

@@ -4,6 +4,7 @@ import (
 	"iter"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"fletch/internal/base/plan"
@@ -136,8 +137,8 @@ func (n *names) normalize(value string) string {
 // is none, it returns the first token.
 func (n *names) firstToken(value string) (token string, length int) {
 	ends := tokenEnds(value)
-	for i := len(ends) - 1; i >= 0; i-- {
-		text := value[:ends[i]]
+	for _, end := range slices.Backward(ends) {
+		text := value[:end]
 		name := n.canonical(text)
 		isAddress := text != "" && n.addresses[plan.AddressOf(text)]
 		switch {

@@ -47,9 +47,9 @@ func TestRetryWithIgnoredFlagCompletesCommit(t *testing.T) {
 	w := retryWithIgnoredFlag(t)
 	keys := runs.SinkKeys(w.Graph)
 	w.Runs = []*runs.Run{{
-		Identity: runs.Identity{Name: "monday", Args: "other", Submitted: submitted},
-		Sinks:    keys,
-		Outputs:  []runs.Output{{Key: keys[0], ID: "staged", State: runs.Decided}},
+		Name: "monday", Args: "other", Submitted: submitted,
+		Sinks:   keys,
+		Outputs: []runs.Output{{Key: keys[0], ID: "staged", State: runs.Decided}},
 	}}
 	if _, err := decide.Decide(w.Facts); !errors.As(err, new(*plan.UnfinishedError)) {
 		t.Errorf("got %v, want the commit to be completed first", err)
