@@ -35,3 +35,25 @@ func unrecordedWriter(o *Output, job string) string {
 	}
 	return ""
 }
+
+// unrecordedPart returns a part that version 1.10 has appended after a recorded one, without an entry or a position. If
+// the index has files that no entry names, the part may be made of these, which the rebuild counts instead.
+func unrecordedPart(o *Output) string {
+	if o.History.Unnamed > 0 {
+		return ""
+	}
+	recorded := map[string]bool{}
+	for _, e := range o.History.Entries {
+		for _, f := range e.Files {
+			recorded[f.Name] = true
+		}
+	}
+	followsEntry := false
+	for _, p := range o.View.Parts {
+		if followsEntry && !recorded[p.Name] && p.Rows > 0 {
+			return p.Name
+		}
+		followsEntry = followsEntry || recorded[p.Name]
+	}
+	return ""
+}

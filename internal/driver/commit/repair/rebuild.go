@@ -22,6 +22,8 @@ func (t *Target) findAll() error {
 		if t.hasUnknownInputs(o) {
 			why := fmt.Sprintf("%v has rows whose inputs are unknown, and the job makes only those of the present input", o)
 			t.Loses(why, NewOutputs)
+		} else if part := unrecordedPart(o); part != "" {
+			t.Loses(fmt.Sprintf("%v has rows of a run with neither a name nor a position, as in %s", o, part), NewOutputs)
 		}
 		t.note("the rebuild replaces all rows of %v, from %s",
 			o, units.Plural(len(o.History.Present()), "recorded run"))
