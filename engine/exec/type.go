@@ -3,6 +3,7 @@ package exec
 import (
 	"reflect"
 	"slices"
+	"sync"
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -62,10 +63,23 @@ func (r *Type) Checked(check func(arrow.Record) error) *Type {
 
 // TypeWith returns the type of a codec's records, which has the columns of that codec.
 func TypeWith(codec *batch.RowCodec) *Type {
-	t := codec.Type()
+	known, ok := bareTypes.Load(codec.Type())
+	if !ok {
+		known, _ = bareTypes.LoadOrStore(codec.Type(), bareType(codec.Type()))
+	}
+	typ := *known.(*Type)
+	typ.codec = codec
+	return &typ
+}
+
+// bareTypes caches the results of bareType by reflect.Type. Most operators of a job share a few types.
+var bareTypes sync.Map
+
+// bareType returns a type without its codec.
+func bareType(t reflect.Type) *Type {
 	texts, only := batch.Texts(t)
 	typ := &Type{
-		Layout: layout.Of(t), codec: codec, Sizer: batch.NewSizer(t), texts: texts, plain: only, copies: batch.RowListed(t) != nil,
+		Layout: layout.Of(t), Sizer: batch.NewSizer(t), texts: texts, plain: only, copies: batch.RowListed(t) != nil,
 		Clone: clone.Of(t),
 	}
 	if !only {

@@ -24,16 +24,14 @@ func MarkHelper() {
 // Caller returns the file and line of the nearest caller that is neither a helper nor part of Fletch. If the job's function is a helper
 // itself, it returns the line in that function.
 func Caller() string {
-	pcs := make([]uintptr, 256)
-	frames := runtime.CallersFrames(pcs[:runtime.Callers(2, pcs)])
+	var pcs [maxFrames]uintptr
 	site := "unknown"
-	for more := true; more; {
-		var f runtime.Frame
-		f, more = frames.Next()
-		if callsJob(&f) {
+	for _, pc := range pcs[:runtime.Callers(2, pcs[:])] {
+		f := frameAt(pc)
+		if callsJob(f) {
 			break
 		}
-		if inFletch(&f) {
+		if inFletch(f) {
 			continue
 		}
 		site = filepath.Join(filepath.Base(filepath.Dir(f.File)), filepath.Base(f.File)) + ":" + strconv.Itoa(f.Line)
@@ -51,16 +49,30 @@ type Origin struct{ Call, within uint64 }
 
 // CurrentOrigin returns the origin of a node that its caller adds.
 func CurrentOrigin() (o Origin) {
-	pcs := make([]uintptr, 256)
-	frames := runtime.CallersFrames(pcs[:runtime.Callers(2, pcs)])
-	for f, more := frames.Next(); more; f, more = frames.Next() {
+	var pcs [maxFrames]uintptr
+	for _, pc := range pcs[:runtime.Callers(2, pcs[:])] {
 		hash := &o.Call
-		if o.Call == 0 && inFletch(&f) {
+		if o.Call == 0 && inFletch(frameAt(pc)) {
 			hash = &o.within
 		}
-		*hash = *hash*0x9e3779b97f4a7c15 + uint64(f.PC)
+		*hash = *hash*0x9e3779b97f4a7c15 + uint64(pc)
 	}
 	return o
+}
+
+const maxFrames = 256
+
+// frames caches the results of frameAt. All operators are added through the same few frames.
+var frames sync.Map
+
+// frameAt describes one of the results of runtime.Callers.
+func frameAt(pc uintptr) *runtime.Frame {
+	if f, ok := frames.Load(pc); ok {
+		return f.(*runtime.Frame)
+	}
+	f, _ := runtime.CallersFrames([]uintptr{pc}).Next()
+	frames.Store(pc, &f)
+	return &f
 }
 
 // inFletch reports whether a frame belongs to a package that adds operators on behalf of a job.

@@ -5,7 +5,10 @@ package form
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"reflect"
+	"slices"
+	"sync"
 	"time"
 	"unicode/utf8"
 	"unsafe"
@@ -89,8 +92,32 @@ func Mistake(t reflect.Type, err error) error {
 
 func isNatural(options []sink.Option) bool { return sink.Has("", "sink.Natural()", options...) }
 
-func codecOf(t reflect.Type, f convert.Form, by []string) (*batch.RowCodec, error) {
-	return batch.RowCodecIn(t, record{Form: f, typ: t, by: by})
+// codecs caches *batch.RowCodec by codecKey.
+var codecs sync.Map
+
+// codecKey has the arguments of codecOf.
+type codecKey struct {
+	typ  reflect.Type
+	form convert.Form
+	by   string
+}
+
+// statelessForm is a form that gives the same codec each time.
+type statelessForm interface {
+	columns | jsonForm
+	convert.Form
+}
+
+func codecOf[F statelessForm](t reflect.Type, f F, by []string) (*batch.RowCodec, error) {
+	key := codecKey{t, f, fmt.Sprintf("%q", by)}
+	if codec, ok := codecs.Load(key); ok {
+		return codec.(*batch.RowCodec), nil
+	}
+	codec, err := batch.RowCodecIn(t, record{Form: f, typ: t, by: slices.Clone(by)})
+	if err == nil {
+		codecs.Store(key, codec)
+	}
+	return codec, err
 }
 
 // columns is the form in CSV, Parquet and Arrow files. Unless it is natural, a type that has a structure is stored by it, under its Go

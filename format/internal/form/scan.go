@@ -6,6 +6,7 @@ import (
 
 	"fletch/engine"
 	"fletch/format/source"
+	"fletch/internal/base/data/batch"
 	"fletch/internal/base/data/convert"
 	"fletch/internal/base/plan"
 	"fletch/internal/base/plan/where"
@@ -32,7 +33,7 @@ func hasFunction(conditions where.Tree) bool {
 // decodesByJob reports whether a part of a record is decoded by its methods or by a registered codec. RowCodec.Converts can't tell,
 // because it also counts Fletch's own conversions, such as that of a map.
 func decodesByJob(t reflect.Type, natural bool) (found bool) {
-	_, err := codecOf(t, watched{columns{natural: natural}, &found}, nil)
+	_, err := batch.RowCodecIn(t, record{Form: watched{columns{natural: natural}, &found}, typ: t})
 	return found || err != nil
 }
 
