@@ -24,7 +24,7 @@ type List struct {
 	firsts []Entry // of each block
 	space  Space
 	salts  map[Salt]bool // that match; if it is nil, only zero does
-	room   [readBlocks * blockEntries * entryBytes]byte
+	room   []byte        // for the blocks that are read at once
 }
 
 // Open verifies and indexes a list. The file must stay open while the List is used.
@@ -118,7 +118,9 @@ func (l *List) blockOf(e Entry) int {
 
 // answer looks for files between two positions.
 func (l *List) answer(queries []Query, from, to int64) error {
-	text := l.room[:(min(to, l.length)-from)*entryBytes]
+	size := int(min(to, l.length)-from) * entryBytes
+	l.room = slices.Grow(l.room[:0], size)
+	text := l.room[:size]
 	if n, err := l.file.ReadAt(text, int64(len(header))+from*entryBytes); n < len(text) {
 		return fmt.Errorf("read the list of consumed files: %w", err)
 	}

@@ -27,4 +27,9 @@ func HasSingleWriter(options string) bool {
 var singleWriterForm = regexp.MustCompile(`\?single_writer=\w+$|&single_writer=\w+|\bsingle_writer=\w+&`)
 
 // WithoutSingleWriter returns a URL as it was before that option was added, which does not make it another output.
-func WithoutSingleWriter(name string) string { return singleWriterForm.ReplaceAllString(name, "") }
+func WithoutSingleWriter(name string) string {
+	if !strings.Contains(name, SingleWriter) { // the usual case, for which the expression is slow
+		return name
+	}
+	return singleWriterForm.ReplaceAllString(name, "")
+}

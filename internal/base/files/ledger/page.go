@@ -120,12 +120,15 @@ func pack[T Entry | Input](values []T) ([]byte, error) {
 	return packed.Bytes(), err
 }
 
+var decompressors = sync.Pool{New: func() any { return new(gzip.Reader) }}
+
 func unpack[T Entry | Input](packed []byte) (values []T, _ error) {
 	if len(packed) == 0 {
 		return nil, nil
 	}
-	r, err := gzip.NewReader(bytes.NewReader(packed))
-	if err != nil {
+	r := decompressors.Get().(*gzip.Reader)
+	defer decompressors.Put(r)
+	if err := r.Reset(bytes.NewReader(packed)); err != nil {
 		return nil, err
 	}
 	for lines := json.NewDecoder(io.LimitReader(r, maxPlainBytes)); ; {

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"sync"
 
 	"golang.org/x/sys/unix"
 
@@ -19,6 +20,9 @@ import (
 
 // BufferBytes is the size of a Writer's buffer.
 const BufferBytes = 256 << 10
+
+// buffers has those of committed parts. An output with many directories has many parts that are far smaller.
+var buffers = sync.Pool{New: func() any { return bufio.NewWriterSize(nil, BufferBytes) }}
 
 // File receives the bytes of a Writer.
 type File interface {
@@ -43,7 +47,8 @@ type Writer struct {
 // NewWriter returns a writer for a part of a publish.StoreOutput. Name is the part's name, and partition its partition, as in plan.Part.
 func NewWriter(file File, name string, partition int) *Writer {
 	w := &Writer{File: file, part: plan.Part{Name: name, Partition: partition}}
-	w.buf = bufio.NewWriterSize((*checksumWriter)(w), BufferBytes)
+	w.buf = buffers.Get().(*bufio.Writer)
+	w.buf.Reset((*checksumWriter)(w))
 	return w
 }
 
@@ -87,6 +92,8 @@ func (w *Writer) Commit() (plan.Part, error) {
 	}
 	err := w.buf.Flush()
 	if err == nil {
+		w.buf.Reset(nil)
+		buffers.Put(w.buf)
 		w.buf = bufio.NewWriterSize((*checksumWriter)(w), 1) // a task keeps the writers of all its parts
 		err = w.File.Sync()
 	}

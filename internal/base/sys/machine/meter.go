@@ -20,7 +20,7 @@ type Meter struct {
 func NewMeter() *Meter {
 	m := new(Meter)
 	m.Sample()
-	m.before, _ = m.Read()
+	m.before = m.totalCPU()
 	return m
 }
 
@@ -35,7 +35,11 @@ func (m *Meter) Sample() {
 
 // Read returns the CPU time since NewMeter, and the peak of resident memory. A program's memory counts only if it ran during a Sample.
 func (m *Meter) Read() (cpu time.Duration, peakBytes int64) {
-	m.programCPU = max(m.programCPU, cpuTimeOf(unix.RUSAGE_CHILDREN))
 	m.peakBytes = max(m.peakBytes, platform.PeakMemory())
-	return CPUTime() + m.programCPU - m.before, m.peakBytes
+	return m.totalCPU() - m.before, m.peakBytes
+}
+
+func (m *Meter) totalCPU() time.Duration {
+	m.programCPU = max(m.programCPU, cpuTimeOf(unix.RUSAGE_CHILDREN))
+	return CPUTime() + m.programCPU
 }

@@ -42,7 +42,7 @@ func describe(f vfs.File) (size int64, version string, _ error) {
 		end := io.NewSectionReader(f, size-hashedBytes, hashedBytes)
 		hashed = io.MultiReader(io.LimitReader(hashed, hashedBytes), end)
 	}
-	_, err = io.Copy(hash, hashed)
+	_, err = io.Copy(hash, io.LimitReader(hashed, size)) // the limit keeps the buffer small
 	return size, fmt.Sprintf("%x", hash.Sum(nil)[:16]), err
 }
 
