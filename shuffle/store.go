@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -13,6 +12,7 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/internal/base/data/budget"
+	"fletch/internal/base/sys/vfs"
 )
 
 // errClosed means that the Store has been closed.
@@ -46,10 +46,10 @@ func NewStore(config Config) (*Store, error) {
 	s.SetMemory(config.MemoryBytes, config.AheadBytes)
 	s.mu.writers = map[string]*Writer{}
 	s.mu.outputs = map[string]*output{}
-	if _, err := os.Stat(config.Dir); errors.Is(err, fs.ErrNotExist) {
+	if _, err := vfs.Stat(config.Dir); errors.Is(err, fs.ErrNotExist) {
 		s.madeDir = true
 	}
-	if err := os.MkdirAll(config.Dir, 0o700); err != nil {
+	if err := vfs.MkdirAll(config.Dir, 0o700); err != nil {
 		return nil, fmt.Errorf("make shuffle directory: %w", err)
 	}
 	return s, nil
@@ -221,7 +221,7 @@ func (s *Store) Close() error {
 	}
 	if s.madeDir && !s.config.Durable {
 		// The directory stays if there are other files in it.
-		if err := os.Remove(s.config.Dir); err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrExist) {
+		if err := vfs.Remove(s.config.Dir); err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrExist) {
 			errs = append(errs, fmt.Errorf("remove shuffle directory: %w", err))
 		}
 		s.madeDir = false

@@ -18,7 +18,7 @@ var (
 	shard     = flag.Int("shard", 1, "which of them this is, from 1")
 )
 
-func newPlayer(t *testing.T) player { return player{t: t, temp: t.TempDir(), log: io.Discard} }
+func newPlayer(t *testing.T) player { return player{t: t, log: io.Discard} }
 
 // firstSeed returns the seed of a test's first history. Different seeds of tests share no history.
 func firstSeed(t *testing.T) uint64 { return seed.Get(t) << 24 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"hash/crc32"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -108,7 +107,7 @@ func (w *world) newProcess(c *command, j *job) *process {
 	p.config = local.Config{
 		Parallelism: 1,
 		MemoryBytes: 256 << 20,
-		TempDir:     fmt.Sprint(w.temp, "/", p.number),
+		TempDir:     fmt.Sprint("/var/tmp/jobs/", p.number),
 		Lease:       leaseTerm,
 		RunID:       c.id,
 		Recompute:   j.options.Has("recompute") && !c.repairs(),
@@ -246,9 +245,6 @@ func (p *process) Ended(killed bool) {
 // exit cleans up after a process, and returns which of the expectations it has met.
 func (p *process) exit(killed bool) (outcome string) {
 	p.mount.Exit()
-	if err := os.RemoveAll(p.config.TempDir); err != nil {
-		p.world.t.Error(err)
-	}
 	switch {
 	case killed:
 		outcome = "fails"

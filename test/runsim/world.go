@@ -45,9 +45,8 @@ type world struct {
 
 // player plays scripts.
 type player struct {
-	t    *testing.T
-	temp string    // a real directory for the intermediate data of jobs
-	log  io.Writer // gets the events, and what commands print
+	t   *testing.T
+	log io.Writer // gets the events, and what commands print
 	// trace gets each call of each process. It may be nil.
 	trace io.Writer
 }

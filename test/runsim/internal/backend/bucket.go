@@ -23,7 +23,9 @@ func (b *Bucket) Files(name string) map[string]File {
 	ctx, files := context.Background(), map[string]File{}
 	for _, o := range must(b.memory.List(ctx, name, object.Cursor{})).Objects {
 		if o.Key == name || strings.HasPrefix(o.Key, name+"/") {
-			files[o.Key] = File{Content: must(io.ReadAll(must(b.memory.Get(ctx, o.Key, "", 0, o.Size))))}
+			content := make([]byte, o.Size)
+			must(io.ReadFull(must(b.memory.Get(ctx, o.Key, "", 0, o.Size)), content))
+			files[o.Key] = File{Content: content}
 		}
 	}
 	return files

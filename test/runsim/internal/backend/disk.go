@@ -2,7 +2,6 @@ package backend
 
 import (
 	"path"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -64,7 +63,7 @@ func (*Disk) URL(name string) string { return diskRoot + name }
 func (d *Disk) Files(name string) map[string]File {
 	files := map[string]File{}
 	d.Walk(d.URL(name), func(found string, content []byte, modified time.Time) {
-		files[strings.TrimPrefix(found, diskRoot)] = File{slices.Clone(content), modified}
+		files[strings.TrimPrefix(found, diskRoot)] = File{content, modified}
 	})
 	return files
 }

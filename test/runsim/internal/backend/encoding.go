@@ -5,12 +5,20 @@ import (
 	"compress/gzip"
 	"context"
 	"encoding/json"
+	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"strconv"
+	"time"
 
 	"fletch/engine"
 	"fletch/format/parquetio"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/plan"
+	"fletch/internal/base/sys/vfs"
+	"fletch/internal/base/sys/vfs/memfs"
+	"fletch/internal/driver/probe"
 	"fletch/local"
 )
 
@@ -26,11 +34,13 @@ func JSONLines[T any](values []T) []byte {
 // Gzip compresses the content of a file.
 func Gzip(content []byte) []byte {
 	var b bytes.Buffer
-	w := gzip.NewWriter(&b)
-	must(w.Write(content))
-	check(w.Close())
+	compressor.Reset(&b)
+	must(compressor.Write(content))
+	check(compressor.Close())
 	return b.Bytes()
 }
+
+var compressor = gzip.NewWriter(nil)
 
 // record is a row in a table's data file, which lacks the partition column.
 type record struct {
@@ -76,14 +86,40 @@ func decodeJSONLines[T any](content []byte) (values []T, _ error) {
 	return values, nil
 }
 
-// decodeParquet reads a file with a job outside the simulation. Other tests compare that reader with other engines.
+// decodeParquet reads a file as a job would, outside the simulation. Other tests compare that reader with other engines.
 var decodeParquet = memoized(ofManyHistories, func(content []byte) ([]record, error) {
-	f := must(os.CreateTemp("", "runsim-*.parquet"))
-	defer func() { check(os.Remove(f.Name())) }()
-	must(f.Write(content))
-	check(f.Close())
-	return local.Collect(context.Background(), parquetio.Read[record](engine.NewJob("decode"), f.Name()))
+	const name = "/file.parquet"
+	defer vfs.Use(memfs.New(time.Now).Process(nil))()
+	check(vfs.WriteFile(name, content, 0o666))
+	size, codec := int64(len(content)), must(batch.CodecOf[record]())
+	r, err := probe.With[parquetio.Option]().Open(&probe.Request{
+		Context: context.Background(),
+		File:    plan.FileRange{Path: name, Length: size, Size: size},
+		Schema:  codec.Schema(),
+		Reject:  func(_ string, _ int64, _ []byte, why error) (bool, error) { return false, why },
+	})
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	return readAll(r, codec.NewDecoder())
 })
+
+func readAll(r engine.Reader, d *batch.Decoder[record]) (records []record, _ error) {
+	for {
+		columns, err := r.Next()
+		if errors.Is(err, io.EOF) {
+			return records, nil
+		} else if err != nil {
+			return nil, err
+		}
+		check(d.Reset(columns))
+		next := make([]record, d.Len())
+		d.Read(next, 0)
+		records = append(records, next...)
+		columns.Release()
+	}
+}
 
 // encodeParquet makes a file with one record from its ID, in decimal.
 var encodeParquet = memoized(ofManyHistories, func(id []byte) ([]byte, error) {

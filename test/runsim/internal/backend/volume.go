@@ -15,7 +15,7 @@ type Caller func(c sched.Call, perform func() error) error
 type Volume interface {
 	// URL returns the name that a job uses.
 	URL(name string) string
-	// Files returns the files at and below a name.
+	// Files returns the files at and below a name. Callers must not change their content.
 	Files(name string) map[string]File
 	// Put creates or replaces a file.
 	Put(name string, f File)
