@@ -1,7 +1,7 @@
 package engine
 
 import (
-	"runtime/debug"
+	"runtime"
 	"strings"
 	"sync"
 	"time"
@@ -38,9 +38,19 @@ func submission() time.Time {
 //	...
 //	created by main.main in goroutine 1
 func goroutineIDs() (self, parent string) {
-	stack := string(debug.Stack())
+	stack := stackTrace()
 	self, _, _ = strings.Cut(strings.TrimPrefix(stack, "goroutine "), " ")
 	_, creator, _ := strings.Cut(stack, " in goroutine ")
 	parent, _, _ = strings.Cut(creator, "\n")
 	return self, parent
+}
+
+// stackTrace is debug.Stack, whose first buffer is so small that it walks the stack several times.
+func stackTrace() string {
+	for size := 8 << 10; ; size *= 2 {
+		trace := make([]byte, size)
+		if n := runtime.Stack(trace, false); n < size {
+			return string(trace[:n])
+		}
+	}
 }
