@@ -23,7 +23,10 @@ func TestMain(m *testing.M) {
 	// Histories are short, and should have pages too.
 	ledger.HeadItems = 8
 	slog.SetDefault(slog.New(slog.DiscardHandler))
+	// A new goroutine gets a stack of the average size. This frame raises that, so those of jobs seldom have to grow.
+	var ballast [128 << 10]byte
 	goleak.VerifyTestMain(m)
+	runtime.KeepAlive(&ballast)
 }
 
 func filesIn(t *testing.T, dir string) []string {

@@ -49,8 +49,9 @@ type Process struct {
 
 	cancel  context.CancelFunc // of Main
 	arrived chan struct{}      // wakes the root goroutine; capacity 1, never closed
-	mu      sync.Mutex         // guards pending while goroutines of Main run
+	mu      sync.Mutex         // guards the following while goroutines of Main run
 	pending []*request
+	spare   []*request // their calls have returned
 }
 
 // request is a call whose goroutine waits for its turn.
@@ -97,12 +98,26 @@ func (p *Process) Do(c Call, perform func() error) error {
 		time.Sleep(time.Second) // so that loops of retries reach their deadlines
 		return errKilled
 	}
-	r := &request{Call: c, perform: perform, reply: make(chan error, 1)}
-	p.mu.Lock()
-	p.pending = append(p.pending, r)
-	p.mu.Unlock()
+	r := p.enqueue(c, perform)
 	p.wake()
-	return <-r.reply
+	err := <-r.reply
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.spare = append(p.spare, r)
+	return err
+}
+
+func (p *Process) enqueue(c Call, perform func() error) *request {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.spare) == 0 {
+		p.spare = append(p.spare, &request{reply: make(chan error, 1)})
+	}
+	r := p.spare[len(p.spare)-1]
+	p.spare = p.spare[:len(p.spare)-1]
+	*r = request{Call: c, perform: perform, reply: r.reply}
+	p.pending = append(p.pending, r)
+	return r
 }
 
 func (p *Process) wake() {

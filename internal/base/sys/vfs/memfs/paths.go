@@ -26,14 +26,14 @@ func (d *Disk) find(name string) (*node, error) {
 		n = d.nodes[inode]
 	}
 	for element := range strings.SplitSeq(rest, "/") {
-		switch element := d.stored(n, element); {
-		case element == "":
-		case !n.isDir():
+		if element == "" {
+			continue
+		}
+		if !n.isDir() {
 			return nil, syscall.ENOTDIR
-		case n.entries[element] == nil:
+		}
+		if n = n.entries[d.stored(n, element)]; n == nil {
 			return nil, syscall.ENOENT
-		default:
-			n = n.entries[element]
 		}
 	}
 	if strings.HasSuffix(name, "/") && !n.isDir() {
