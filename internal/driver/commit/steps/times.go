@@ -24,7 +24,7 @@ type runTimes struct {
 }
 
 type runTime struct {
-	Run       string `json:"run"`       // a hash of its name and its arguments
+	Run       string `json:"run"`       // a hash of its name and its flags, which other spellings of its command share
 	Submitted int64  `json:"submitted"` // as in plan.Graph
 }
 
@@ -85,14 +85,15 @@ func (j *Job) firstTime(ctx context.Context) (int64, error) {
 		return 0, fmt.Errorf("%w in %s: give them up with fletch runs abandon, without --id, and repeat no earlier "+
 			"run: %w", errTimesDamaged, folder, err)
 	}
-	own := runTime{Run: timesHash(g.Run.ID + "/" + g.Args), Submitted: g.Submitted}
-	switch i := slices.IndexFunc(times.Runs, func(r runTime) bool { return r.Run == own.Run }); {
+	own := runTime{Run: timesHash(fmt.Sprintf("%s/%x", g.Run.ID, g.Flags.Digest())), Submitted: g.Submitted}
+	byArguments := timesHash(g.Run.ID + "/" + g.Args) // as earlier releases have stored it
+	switch i := slices.IndexFunc(times.Runs, func(r runTime) bool { return r.Run == own.Run || r.Run == byArguments }); {
 	case i < 0:
 		times.Runs = append(times.Runs, own)
-	case times.Runs[i] == own:
+	case times.Runs[i].Submitted == own.Submitted:
 		return own.Submitted, folder.Sync() // the try that wrote the file may have died before it was durable
 	case g.Run.Backdated: // the run's record has an earlier try, which stored no time
-		times.Runs[i] = own
+		times.Runs[i].Submitted = own.Submitted
 	default:
 		return times.Runs[i].Submitted, nil
 	}
