@@ -2,6 +2,7 @@ package decide
 
 import (
 	"cmp"
+	"encoding/json"
 	"maps"
 	"slices"
 
@@ -53,7 +54,7 @@ func (d *decider) identify() error {
 	case !d.Retries:
 	case d.keepsArguments():
 		d.Run = d.own.Identity
-	case d.own.PendingIn(d.sinks) && ignoresFlags(g): // afterwards, its entries show whether only these differ
+	case d.own.PendingIn(d.sinks) && d.mayBeSameCommand(): // afterwards, its entries show whether it is
 		return errUnfinished
 	case d.own.IsDecided():
 		return d.otherArguments()
@@ -65,8 +66,14 @@ func (d *decider) identify() error {
 	return nil
 }
 
-func ignoresFlags(g *plan.Graph) bool {
-	return slices.Contains(slices.Collect(maps.Values(g.Flags)), plan.IgnoredFlag)
+// mayBeSameCommand reports whether the arguments of the decided try may differ only in spellings and ignored flags.
+func (d *decider) mayBeSameCommand() bool {
+	hasOwnEntry := func(o runs.Output) bool {
+		var e ledger.Entry
+		return o.Update != nil && json.Unmarshal([]byte(o.Update.Entry), &e) == nil && d.isOwnRun(e)
+	}
+	ignoresFlags := slices.Contains(slices.Collect(maps.Values(d.graph.Flags)), plan.IgnoredFlag)
+	return ignoresFlags || slices.ContainsFunc(d.own.Outputs, hasOwnEntry)
 }
 
 // keepsArguments reports whether the recorded run keeps its arguments: the command has the same ones, or only completes

@@ -108,6 +108,9 @@ func (r Record) load(ctx context.Context) (c content, text []byte, err error) {
 			"published: give them up with fletch runs abandon, without --id: %w",
 			r.key(), r.Store, ErrDamaged, err)
 	}
+	for _, run := range c.Runs {
+		run.respell(r.Graph)
+	}
 	return c, text, nil
 }
 
