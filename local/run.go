@@ -3,11 +3,14 @@ package local
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"fletch/engine"
 	"fletch/fault"
 	"fletch/internal/base/auth/mask"
+	"fletch/internal/base/plan"
+	"fletch/internal/driver/commit/steps"
 	"fletch/report"
 	"fletch/shuffle"
 	"fletch/worker/attempt"
@@ -41,18 +44,25 @@ func run(ctx context.Context, job *engine.Job, config Config, onProgress func(re
 	defer stopWatching()
 
 	var out report.Job
-	err = eachTry(ctx, job, config, func(p *prepared) (err error) {
+	var readsStdin bool
+	try := func(p *prepared) (err error) {
 		if err := p.prepare(ctx); err != nil {
 			return err
 		}
 		p.storeWatch, p.onProgress = watch, onProgress
+		readsStdin = slices.ContainsFunc(p.graph.Nodes, func(n plan.Node) bool { return n.ReadsStdin() })
 		out, err = withError(p.run(ctx))
 		if p.try.Finishes && err == nil { // the caller wants the report of its own job, which comes next
 			config.warn(out.Warnings...)
 			out = report.Job{}
 		}
 		return err
-	})
+	}
+	err = eachTry(ctx, job, config, try)
+	if errors.Is(err, steps.ErrLost) && !readsStdin { // which the first try has used up
+		out = report.Job{}
+		err = eachTry(ctx, job, config, try)
+	}
 	if fault.IsStop(err) && out.State != report.Succeeded { // a job usually stops before it has a report
 		out.Error = mask.Own().Text(err.Error())
 		out.Stopped = true

@@ -64,7 +64,7 @@ func (s *script) fileEvent(verb, path string, words []string) error {
 		} else if verb == "damage" {
 			return os.WriteFile(names[0], []byte("{"), 0o600)
 		}
-		return os.Remove(names[0])
+		return os.RemoveAll(names[0])
 	case "remove":
 		return os.RemoveAll(path)
 	case "move":

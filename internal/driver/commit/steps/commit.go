@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"fletch/fault"
 	"fletch/internal/base/coord/outcome"
 	"fletch/internal/base/diag/failpoint"
 	"fletch/internal/base/files/manifest"
@@ -21,6 +22,10 @@ import (
 //  2. Committing a published sink again changes nothing. So a try always begins with the first sink. The record of the run is for later jobs.
 //  3. A sink is reported as unpublished only with proof, because the user will then write its records again: see
 //     provesUnpublished.
+
+// ErrLost is wrapped by the error of a job in one process that can't commit the files of an earlier try any more. The
+// next try computes them again.
+var ErrLost = fault.Permanentf("an earlier try can't be completed, because %w", publish.ErrNotStaged)
 
 // Commit commits the sinks in order, up to the first one that can't be made visible. The maps have the winners' parts
 // by sink. For the callers of local.Run, the outcome's Err wraps publish.ErrPublished or publish.ErrMaybePublished if
@@ -111,6 +116,9 @@ func (r *run) commitDecided(ctx context.Context, n *plan.Node, o runs.Output, re
 		err = nil
 	}
 	got := r.classify(n, err, repeated)
+	if errors.Is(err, publish.ErrNotStaged) && o.ID != r.outputID(n) && !r.mayBeOnCluster() {
+		got.err = named(n, ErrLost)
+	}
 	if state := r.stateAfter(n, o, got); state != runs.Committing {
 		r.record.Mark(ctx, o.ID, state) //nolint:errcheck // without it, the next try asks the sink again
 	}
