@@ -107,6 +107,7 @@ func (p *prepared) openSteps() {
 		Process:  lease.ThisProcess(),
 		Waiting:  p.config.wait,
 		ReadOnly: p.config.Explain,
+		UsesTime: p.job.UsesTime(),
 	}
 	closeResources := p.job.Program().Begin()
 	p.closers = append(p.closers, func() {

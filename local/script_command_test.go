@@ -88,6 +88,9 @@ func (c command) run() (said string, _ error) {
 func (c command) declare([]string) (*engine.Job, error) {
 	job := engine.NewJob(c.job)
 	lines := c.read(job)
+	if c.has("timed") {
+		job.Submitted()
+	}
 	if c.has("inbox") {
 		lines = engine.Union(lines, textio.ReadWith(job, c.path("inbox"), option.OnlyNewFiles()))
 	}

@@ -180,7 +180,7 @@ func (d *description) open(open Opener) (*code, error) {
 	if err := job.Match(d.graph); err != nil {
 		return nil, err
 	}
-	all := &steps.Job{ID: d.Job, Graph: d.graph, Program: job.Program()}
+	all := &steps.Job{ID: d.Job, Graph: d.graph, Program: job.Program(), UsesTime: job.UsesTime()}
 	return &code{steps: all, job: job, closeResources: job.Program().Begin()}, nil
 }
 

@@ -45,7 +45,7 @@ func (j *Job) list(ctx context.Context, partitions int) (l plan.Listing, warning
 	defer func() {
 		if err != nil {
 			err = ls.withDoubtfulFiles(ctx, err)
-			ls.noteFailure(ctx)
+			ls.noteFailure(ctx, err)
 		}
 		err = errors.Join(ls.facts.CompleteRefusal(err), ls.ledgers.close())
 	}()

@@ -27,7 +27,6 @@ type lister struct {
 	ledgers  ledgers
 	facts    decide.Facts
 	decision decide.Decision
-	refused  bool // the job is no try of a run that the record should have
 
 	marks    map[int]string // of tables, by source: see exec.TableListing
 	applied  []string       // likewise
@@ -89,7 +88,6 @@ func (l *lister) decideRun(ctx context.Context, record *runs.Snapshot) (_ *check
 	}
 	l.facts.Now = time.Now()
 	l.decision, err = decide.Decide(l.facts)
-	l.refused = !l.decision.Admitted && !errors.As(err, new(*plan.UnfinishedError))
 	if err != nil || l.graph.Checkpoints == nil {
 		return nil, err
 	}
@@ -217,11 +215,16 @@ func (l *lister) checkNotMoved(ctx context.Context, record *runs.Record) error {
 	return nil
 }
 
-// noteFailure records a run with a name whose listing has failed.
-func (l *lister) noteFailure(ctx context.Context) {
+// noteFailure records a run with a name whose listing has failed, so that a retry has its time, and its place before
+// later runs. A stop leaves that only if rows depend on it: later runs read the input of an incremental one, unless its
+// time chooses that input.
+func (l *lister) noteFailure(ctx context.Context, err error) {
 	run := l.graph.Run
-	isNamedTry := run.ID != "" && !run.Finishes && l.graph.Repair() == ""
-	if !isNamedTry || l.refused || l.ReadOnly {
+	isNamedTry := run.ID != "" && !run.Finishes && l.graph.Repair() == "" && !l.ReadOnly
+	isRefused := !l.decision.Admitted && (fault.IsStop(err) || errors.As(err, new(*plan.BusyError)))
+	mayStop := fault.IsStop(err) || errors.As(err, new(*plan.UnfinishedError))
+	needsTime := l.UsesTime || !l.graph.OnlyNew()
+	if !isNamedTry || isRefused || mayStop && !needsTime {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)

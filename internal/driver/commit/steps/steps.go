@@ -38,6 +38,8 @@ type Job struct {
 	Files func(id string, n *plan.Node) Sink
 	// ReadOnly keeps List from recording a run that fails there.
 	ReadOnly bool
+	// UsesTime is that of engine.Job.
+	UsesTime bool
 	// Process is that of lease.Lease.
 	Process string
 	// Waiting is told from another goroutine why a step takes long. It may be nil.
@@ -49,6 +51,7 @@ type Job struct {
 // Listed returns the job with the graph that its list step has completed. The two share the plans of connectors.
 func (j *Job) Listed(g *plan.Graph) *Job {
 	listed := &Job{ID: j.ID, Graph: g, Program: j.Program, Files: j.Files, Process: j.Process, Waiting: j.Waiting}
+	listed.UsesTime = j.UsesTime
 	listed.plans.Store(j.shared())
 	return listed
 }
