@@ -69,7 +69,7 @@ func (op *Operator) In(g *plan.Graph) *Operator {
 
 // These are the errors of package connector with the same names.
 var (
-	ErrConflict  = errors.New("the stored value has changed")
+	ErrConflict  = plan.ErrConflict
 	ErrNotStaged = errors.New("the staged records are gone")
 )
 

@@ -18,6 +18,7 @@ import (
 	"fletch/format/internal/tablesink"
 	"fletch/format/sink"
 	"fletch/internal/base/data/batch"
+	"fletch/internal/base/files/provider"
 )
 
 // Checkpoint writes a classic checkpoint of a try's version, if one is due. It leaves out later versions, because their
@@ -71,8 +72,10 @@ func (h head) writeCheckpoint(ctx context.Context) error {
 	if made, err := log.PutNew(ctx, fmt.Sprintf("%020d.checkpoint.parquet", h.version), w.content.Bytes()); err != nil || !made {
 		return err
 	}
-	// On a disk, Hadoop would verify the new file by the checksum of its own.
-	return cmp.Or(log.DeleteOnDisk(ctx, "._last_checkpoint.crc"),
+	if _, onDisk := log.(provider.LocalFolder); onDisk { // Hadoop would verify the new file by the checksum of its own
+		err = log.Delete(ctx, "._last_checkpoint.crc")
+	}
+	return cmp.Or(err,
 		log.Put(ctx, "_last_checkpoint", fmt.Appendf(nil, `{"version":%d,"size":%d,"sizeInBytes":%d}`, h.version, w.rows, w.content.Len())))
 }
 

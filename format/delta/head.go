@@ -11,6 +11,7 @@ import (
 
 	"fletch/format/internal/table"
 	"fletch/format/internal/tablesink"
+	"fletch/internal/base/files/provider"
 )
 
 // head is a tablesink.Head.
@@ -114,10 +115,10 @@ func (head) NextSequence() int64 { return 0 }
 
 func (h head) CheckCommit(ctx context.Context) error {
 	log, err := h.log.store.Folder(ctx, h.log.store.Root+logDir)
-	if err != nil {
-		return err
+	if disk, ok := log.(provider.LocalFolder); ok {
+		return disk.CheckPutNew(ctx)
 	}
-	return log.CheckPutNew(ctx)
+	return err
 }
 
 func txnID(t tablesink.Try) string { return fmt.Sprint("fletch-", t.ID) }

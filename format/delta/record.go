@@ -72,7 +72,7 @@ func (d *draft) add(r record) {
 func (d *draft) put(ctx context.Context, store table.Store) (bool, error) {
 	log, err := store.Folder(ctx, store.Root+logDir)
 	if err == nil && d.version == 0 {
-		err = log.Make(ctx)
+		err = log.Make()
 	}
 	if err != nil {
 		return false, err

@@ -13,8 +13,8 @@ import (
 	"fletch/format/iceberg/internal/catalog"
 	"fletch/format/internal/table"
 	"fletch/format/internal/tablesink"
+	"fletch/internal/base/files/provider"
 	"fletch/internal/base/plan"
-	"fletch/internal/driver/commit/dirstore"
 )
 
 const (
@@ -36,7 +36,7 @@ type successor struct {
 	sequence   int64
 	replaced   map[string]bool
 
-	dir           dirstore.Folder
+	dir           provider.Folder
 	files         atomic.Int64 // manifests in dir
 	removedBytes  atomic.Int64
 	storedSchemas avroSchemas[storedEntry]
@@ -50,7 +50,7 @@ func (h *head) Prepare(ctx context.Context, c *tablesink.Commit) (_ tablesink.Pu
 		return nil, err
 	}
 	if s.dir, err = h.store.Folder(ctx, s.definition.MetadataDir); err == nil {
-		err = s.dir.Make(ctx)
+		err = s.dir.Make()
 	}
 	if err != nil {
 		return nil, err

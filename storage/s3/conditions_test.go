@@ -10,9 +10,9 @@ import (
 	"fletch/fault"
 	"fletch/internal/base/diag/faulttest"
 	"fletch/internal/base/files/object"
+	"fletch/internal/base/files/provider"
 	"fletch/internal/base/files/publish"
 	"fletch/internal/base/plan"
-	"fletch/internal/driver/commit/dirstore"
 )
 
 // refusing returns a rule that gives one answer to the requests that match.
@@ -138,7 +138,7 @@ func TestConditionIsCheckedBeforeARetry(t *testing.T) {
 		return err == nil
 	})
 	endpoint := m.serve(t)
-	dir, err := dirstore.Open(t.Context(), "s3://b/?endpoint="+endpoint)
+	dir, err := provider.FolderAt(t.Context(), "s3://b/?endpoint="+endpoint)
 	must(t, err)
 	_, err = dir.IgnoresConditions(t.Context())
 	must(t, err)

@@ -19,7 +19,7 @@ var layers = []layer{
 	{"connector", "connector", "system data runtime plan exec engine"},
 	{"report", "report internal/driver/render", "plan /internal/base/diag"},
 	{"commit", "internal/driver/commit", "system data plan files storage exec report"},
-	{"format", "format internal/driver/probe", "system data runtime plan files storage exec engine connector /internal/driver/commit/dirstore"},
+	{"format", "format internal/driver/probe", "system data runtime plan files storage exec engine connector"},
 	{"attempt", "worker/attempt worker/internal", "system data runtime plan files storage shuffle exec /internal/driver/commit/checkpoint"},
 	{"state", "master/state master/schedule internal/driver/control/view internal/driver/control/journal", "system plan report"},
 	{"control", "internal/driver/control", "system plan report state"},

@@ -107,10 +107,10 @@ var planted = []file{
 		{"a connector's commit is not recognised", `case err != nil || «l.Manifest.Has(s.to.Update)»:`,
 			"false", scripts},
 	}},
-	{"internal/driver/commit/dirstore/put_new.go", []safeguard{
-		{"a table's commit is not synced again", `return «durable.SyncDir(f.String())»`, "nil", simulator},
+	{"internal/base/files/provider/folder.go", []safeguard{
+		{"a table's commit is not synced again", `return «durable.SyncDir(f.dir)»`, "nil", simulator},
 	}},
-	{"internal/driver/commit/dirstore/create.go", []safeguard{
+	{"internal/base/files/provider/folder_file.go", []safeguard{
 		{"a table's data is not synced", `errors.Join(«f.Sync()»,`, "nil", simulator},
 	}},
 	{"format/internal/tablesink/cleanup.go", []safeguard{

@@ -76,10 +76,10 @@ var table = []file{
 		{"a damaged copy of a quarantine", `«sum != part.CRC32C»`, "false", "TestDamagedQuarantine"},
 	}},
 	{"internal/driver/commit/checkpoint/begin.go", []safeguard{
-		{"a late begin after a later run", `case «found.owner() == r.Replaces» ||`, "true", "TestLateBeginSparesALaterRun"},
+		{"a late begin after a later run", `if «found.owner() == r.Replaces» ||`, "true", "TestLateBeginSparesALaterRun"},
 	}},
 	{"internal/driver/commit/checkpoint/cleanup.go", []safeguard{
-		{"a resumed job that begins during a clean-up", `err != nil || «found.owner().Run == job» {`, "true", "TestRunDuringRemovalOfTheRecord"},
+		{"a resumed job that begins during a clean-up", `if «found.owner().Run != job» {`, "false", "TestRunDuringRemovalOfTheRecord"},
 		{"outputs count as published after a success", `«r.Runs = nil» //`, skipped, "TestMarkedCommitIsSkipped"},
 	}},
 	{"internal/driver/commit/runs/hold.go", []safeguard{
@@ -131,7 +131,7 @@ var table = []file{
 	{"engine/internal/operator/call/markers.go", []safeguard{
 		{"a new failure after the failures are written", `if «written» {`, "false", "local.TestFailuresAreCommittedFirst"},
 	}},
-	{"internal/driver/commit/dirstore/dirstore.go", []safeguard{
+	{"internal/base/files/provider/folder_swap.go", []safeguard{
 		{"a swap of another value", `if err == nil && «!bytes.Equal(is, old)» {`, "false", "internal/driver/commit/runs.TestSwapsInAFolder"},
 	}},
 	{"internal/driver/commit/steps/commit_connector.go", []safeguard{
@@ -187,7 +187,7 @@ var table = []file{
 	}},
 	{"internal/base/files/provider/folder.go", []safeguard{
 		{"fsync of saved results", `err = «file.File.Sync()»`, "nil", "worker/internal/saved.TestIsSynced"},
-		{"fsync of their name", `return f.explain(«f.sync()»)`, "nil", "worker/internal/saved.TestIsSynced"},
+		{"fsync of their name", `return f.explain(«f.syncRename()»)`, "nil", "worker/internal/saved.TestIsSynced"},
 		{"fsync of their directories", `if err = «durable.SyncDir(filepath.Dir(dir))»; errors.Is`, "nil", "worker/internal/saved.TestIsSynced"},
 	}},
 	{"worker/internal/saved/decode.go", []safeguard{

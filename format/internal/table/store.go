@@ -17,7 +17,6 @@ import (
 	"fletch/internal/base/files/provider"
 	"fletch/internal/base/plan"
 	"fletch/internal/base/text/units"
-	"fletch/internal/driver/commit/dirstore"
 )
 
 // Store reaches the files of one table. Its methods take locations as metadata has them, without escapes: file:/a, s3a://bucket/a.
@@ -127,15 +126,15 @@ func (s Store) at(snapshot string) Store {
 }
 
 // Folder returns a directory, to write there.
-func (s Store) Folder(ctx context.Context, location string) (dirstore.Folder, error) {
+func (s Store) Folder(ctx context.Context, location string) (provider.Folder, error) {
 	name, options, err := s.resolve(location)
 	if err == nil && schemeOf(name) != "" && strings.Contains(name, "?") { // see Open
 		err = Errorf("the metadata names the directory %.200q, which has a question mark", location)
 	}
 	if err != nil {
-		return dirstore.Folder{}, err
+		return nil, err
 	}
-	return dirstore.Open(ctx, strings.TrimSuffix(name+"?"+options, "?"))
+	return provider.FolderAt(ctx, strings.TrimSuffix(name+"?"+options, "?"))
 }
 
 // maxListed limits a listing of metadata.

@@ -12,7 +12,7 @@ import (
 
 	"fletch/fault"
 	"fletch/format/internal/table"
-	"fletch/internal/driver/commit/dirstore"
+	"fletch/internal/base/files/provider"
 )
 
 func (s *sink) cleanup(ctx context.Context, id string) error {
@@ -114,7 +114,7 @@ func (st *staging) remove(ctx context.Context, dir, prefix string, keep []string
 	return deleteFiles(ctx, folder, slices.Sorted(maps.Keys(found))...)
 }
 
-func deleteFiles(ctx context.Context, folder dirstore.Folder, names ...string) error {
+func deleteFiles(ctx context.Context, folder provider.Folder, names ...string) error {
 	return unlessForbidden(folder.Delete(ctx, names...))
 }
 
@@ -130,8 +130,8 @@ func unlessForbidden(err error) error {
 
 func (st *staging) abandonUploads(ctx context.Context) error {
 	folder, err := st.store.Folder(ctx, st.DataDir)
-	if err == nil {
-		err = folder.Abandon(ctx, st.prefix())
+	if _, onDisk := folder.(provider.LocalFolder); err == nil && !onDisk {
+		err = folder.Remove(ctx, st.prefix())
 	}
 	if isRefusal(err) { // vended credentials rarely allow listing uploads
 		return nil

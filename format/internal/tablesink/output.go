@@ -14,7 +14,6 @@ import (
 	"fletch/format/internal/table"
 	"fletch/format/internal/tablescan"
 	"fletch/internal/base/files/provider"
-	"fletch/internal/driver/commit/dirstore"
 )
 
 // maxStoring is how many files of a task may be syncing or uploading while it writes the next one.
@@ -24,7 +23,7 @@ const maxStoring = 16
 type output struct {
 	*declaration
 	staging     *staging
-	dir         dirstore.Folder
+	dir         provider.Folder
 	binding     *binding
 	partitioner *partitioner
 

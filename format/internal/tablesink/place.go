@@ -12,7 +12,6 @@ import (
 
 	"fletch/format/internal/table"
 	"fletch/internal/base/files/provider"
-	"fletch/internal/driver/commit/dirstore"
 )
 
 // ownDir has Fletch's own files. The maintenance of Spark and delta-rs skips names that begin with an underscore. The
@@ -22,7 +21,7 @@ const ownDir = "/_fletch"
 // place has the directories with Fletch's own files in a table.
 type place struct {
 	store table.Store
-	side  dirstore.Folder // see Target.Within
+	side  provider.Folder // see Target.Within
 	safe  shelter
 }
 
@@ -97,7 +96,7 @@ func (p place) writePage(ctx context.Context, name string, page []byte) error {
 	if stored, err := p.putSafe(ctx, name, page); stored || err != nil {
 		return err
 	}
-	if err := p.side.Make(ctx); err != nil {
+	if err := p.side.Make(); err != nil {
 		return err
 	}
 	return p.side.Put(ctx, name, page)
@@ -166,7 +165,7 @@ func (s *sink) createdPlace(ctx context.Context) (place, error) {
 	return s.place(ctx)
 }
 
-func (s *sink) runFolder(p place) dirstore.Folder {
+func (s *sink) runFolder(p place) provider.Folder {
 	known, _ := s.runFolders.LoadOrStore(p.store, p.side)
-	return known.(dirstore.Folder)
+	return known.(provider.Folder)
 }

@@ -8,7 +8,7 @@ import (
 
 	"fletch/fault"
 	"fletch/format/internal/table"
-	"fletch/internal/driver/commit/dirstore"
+	"fletch/internal/base/files/provider"
 )
 
 // Shelter says where files survive the maintenance of engines that remove even hidden files, as Trino does.
@@ -25,7 +25,7 @@ type shelter struct {
 	store table.Store
 }
 
-func (s shelter) locate(ctx context.Context, name string) (_ dirstore.Folder, baseName string, _ error) {
+func (s shelter) locate(ctx context.Context, name string) (_ provider.Folder, baseName string, _ error) {
 	file := path.Join(s.Within, ownDir, name, s.BaseName)
 	dir, err := s.store.Folder(ctx, s.store.Root+path.Dir(file))
 	return dir, path.Base(file), err
@@ -52,7 +52,7 @@ func (s shelter) put(ctx context.Context, name string, content []byte) error {
 			return err
 		}
 	}
-	if err := dir.Make(ctx); err != nil {
+	if err := dir.Make(); err != nil {
 		return err
 	}
 	return dir.Put(ctx, name, content)

@@ -191,7 +191,7 @@ func (s *sink) createRecord(ctx context.Context, id string, head Head, d *Defini
 		}
 		data, err := st.store.Folder(ctx, d.DataDir)
 		if err == nil {
-			err = data.Make(ctx)
+			err = data.Make()
 		}
 		if err != nil {
 			return err

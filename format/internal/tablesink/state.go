@@ -11,7 +11,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/format/internal/table"
-	"fletch/internal/driver/commit/dirstore"
+	"fletch/internal/base/files/provider"
 )
 
 // State is how a table's metadata holds a value of the engine. At most one field is set.
@@ -78,7 +78,7 @@ func (p place) valueIn(ctx context.Context, head Head, key string, known *audite
 }
 
 func decompress(packed []byte) ([]byte, error) {
-	d, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(dirstore.MaxBytes))
+	d, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(provider.MaxValueBytes))
 	if err != nil {
 		return nil, err
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
-	"fletch/internal/driver/commit/dirstore"
+	"fletch/internal/base/files/provider"
 )
 
 // transfer takes what the routers have shuffled, in batches whose rows have the same label. Its receipt names a file that lists the data
@@ -48,7 +48,7 @@ func (x *transfer) Finish(needed bool) (receipt string, err error) {
 	if err := x.finish(); err != nil || len(x.files) == 0 && !needed {
 		return "", err
 	}
-	list, err := receiptOf(x.files, dirstore.MaxBytes)
+	list, err := receiptOf(x.files, provider.MaxValueBytes)
 	if err != nil {
 		return "", err
 	}

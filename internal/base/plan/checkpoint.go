@@ -60,6 +60,9 @@ type Seal struct {
 // ErrDamaged is wrapped by the error of an attempt that finds a piece missing or damaged.
 var ErrDamaged = errors.New("a stored piece is missing or damaged")
 
+// ErrConflict is the error of a conditional write, to a folder or through a connector, whose condition does not hold.
+var ErrConflict = errors.New("the stored value has changed")
+
 // ResumeError says that a job can't be resumed as it is, because its first run was submitted at another time.
 type ResumeError struct {
 	Submitted int64 // as in Graph

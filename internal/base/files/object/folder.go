@@ -2,7 +2,6 @@ package object
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -10,6 +9,7 @@ import (
 	"strings"
 
 	"fletch/internal/base/files/provider"
+	"fletch/internal/base/plan"
 )
 
 // folder is a provider.Folder. The key of its name ends in a slash.
@@ -29,6 +29,10 @@ func (s *store) Folder(ctx context.Context, root, below string) (provider.Folder
 }
 
 func (f folder) String() string { return strings.TrimSuffix(f.name.String(), "/") }
+
+func (folder) Make() error { return nil }
+
+func (folder) Sync() error { return nil }
 
 func (f folder) List(ctx context.Context, prefix string, wanted func(string) bool) iter.Seq2[provider.Info, error] {
 	return func(yield func(provider.Info, error) bool) {
@@ -73,26 +77,6 @@ func (f folder) Put(ctx context.Context, name string, content []byte) error {
 	return err
 }
 
-// PutIf implements provider.Folder.
-func (f folder) PutIf(ctx context.Context, name string, content []byte, check func() error) error {
-	for tries := 0; ; tries++ { // the change may be that of an earlier try whose answer was lost
-		was, err := f.client.Stat(ctx, f.key+name)
-		if err != nil && !errors.Is(err, ErrNotFound) {
-			return err
-		}
-		when := Condition{Absent: err != nil, Version: was.Version}
-		if err := check(); err != nil {
-			return err
-		}
-		if content == nil {
-			return f.client.DeleteVersion(ctx, f.key+name, cmp.Or(was.Version, "1"))
-		}
-		if _, err = f.client.Put(ctx, f.key+name, content, when); !errors.Is(err, ErrChanged) || tries == maxReads {
-			return err
-		}
-	}
-}
-
 // Load returns the content of a small file, or nil. It takes one request if this value has loaded or swapped that content before.
 func (f folder) Load(ctx context.Context, name string) ([]byte, error) {
 	text, _, err := f.small.read(ctx, f.key+name)
@@ -103,9 +87,20 @@ func (f folder) Load(ctx context.Context, name string) ([]byte, error) {
 	return text, Failed(err)
 }
 
-// Swap replaces the content of a file if it is old, which this value has loaded last. Empty content means that there is
-// no file. In a store that deletes nothing, an empty file stands for that.
-func (f folder) Swap(ctx context.Context, name string, old, next []byte) (swapped bool, err error) {
+func (f folder) Swap(ctx context.Context, name string, old, next []byte) error {
+	if swapped, err := f.swap(ctx, name, old, next); swapped || err != nil {
+		return err
+	}
+	return plan.ErrConflict
+}
+
+func (f folder) PutNew(ctx context.Context, name string, content []byte) (made bool, err error) {
+	return f.swap(ctx, name, nil, content)
+}
+
+// swap compares the version with that of the content which this value has loaded last. In a store that deletes nothing,
+// an empty file stands for a missing one.
+func (f folder) swap(ctx context.Context, name string, old, next []byte) (swapped bool, err error) {
 	key, when := f.key+name, Condition{Absent: true}
 	if last, ok := f.small.seen.Load(key); ok && bytes.Equal(last.(content).text, old) {
 		when = Condition{Version: last.(content).version}
@@ -124,7 +119,6 @@ func (f folder) Swap(ctx context.Context, name string, old, next []byte) (swappe
 	return err == nil, Ignore(Ignore(err, ErrChanged), ErrNotFound)
 }
 
-// IgnoresConditions reports whether the store ignores the conditions of Swap and PutIf.
 func (f folder) IgnoresConditions(ctx context.Context) (bool, error) {
 	return ignoresConditions(ctx, f.client, f.key)
 }
@@ -138,8 +132,13 @@ func (f folder) Delete(ctx context.Context, names ...string) error {
 }
 
 func (f folder) Create(name string) (provider.FolderFile, error) {
+	return f.CreateDurable(context.Background(), name)
+}
+
+func (f folder) CreateDurable(ctx context.Context, name string) (provider.FolderFile, error) {
 	file := (&output{client: f.client, name: f.name, inline: MinChunk}).newFile(f.key + name)
 	file.listed = true
+	file.SetContext(ctx)
 	return folderFile{file}, nil
 }
 

@@ -20,30 +20,51 @@ import (
 	"fletch/internal/base/sys/vfs"
 )
 
-// Folder is a directory, or a prefix in a store, whose files never change. Any number of goroutines, processes and
+// Folder is a directory, or a prefix in a store, whose files are written whole. Any number of goroutines, processes and
 // machines may use it at once. The names of its files have no slash.
 type Folder interface {
 	// String returns the folder's path, or its URL without options.
 	String() string
+	// Make makes a missing directory, and those above it, durably.
+	Make() error
 	// List yields the files whose names begin with prefix and are wanted, in any order. It may miss only those that are put or deleted meanwhile.
 	List(ctx context.Context, prefix string, wanted func(name string) bool) iter.Seq2[Info, error]
+	// Some returns the names of some files or directories in the folder, if it has any.
+	Some(ctx context.Context) ([]string, error)
+	// Open opens a file, or returns ErrGone.
+	Open(ctx context.Context, name string) (File, error)
 	// Get returns at most the first file.Size bytes of a file, in new memory, or ErrGone.
 	Get(ctx context.Context, file Info) ([]byte, error)
 	// Put makes or replaces a file atomically. The file is durable when Put returns.
 	Put(ctx context.Context, name string, content []byte) error
-	// PutIf is Put with a condition, or Delete if the content is nil. It calls check, perhaps several times. It changes
-	// nothing if check fails, or if another PutIf has changed the file since check was last called.
-	PutIf(ctx context.Context, name string, content []byte, check func() error) error
-	// Delete removes files. Missing files are not an error.
-	Delete(ctx context.Context, names ...string) error
 	// Create begins a file that is too large for Put. Its name must be new.
 	Create(name string) (FolderFile, error)
-	// Open opens a file, or returns ErrGone.
-	Open(ctx context.Context, name string) (File, error)
+	// CreateDurable is Create for a file that is durable after its Commit and a later Put or Swap on the same drive, and
+	// whose upload ends with the context.
+	CreateDurable(ctx context.Context, name string) (FolderFile, error)
+	// Sync makes the visible files durable. A write that fails or is killed may leave one that is not.
+	Sync() error
+	// Delete removes files. Missing files are not an error.
+	Delete(ctx context.Context, names ...string) error
 	// Remove removes the invisible remains of interrupted writes, at least for names with a prefix, and then the folder, if it is empty.
 	// A write that is still under way may fail.
 	Remove(ctx context.Context, prefix string) error
+
+	// Load returns the content of a file, which is empty if there is none.
+	Load(ctx context.Context, name string) ([]byte, error)
+	// Swap is Put with a condition. It returns plan.ErrConflict if the content is not old, which must come from Load, and
+	// may return it if calls overlap. Empty content means that there is no file.
+	Swap(ctx context.Context, name string, old, next []byte) error
+	// PutNew is Put, unless the file exists. Unlike Swap, it also excludes other programs. In a store, the file may exist
+	// because the answer to an earlier request of this call was lost.
+	PutNew(ctx context.Context, name string, content []byte) (made bool, err error)
+	// IgnoresConditions reports whether overlapping calls of Swap or PutNew can both succeed. The first call for a bucket
+	// may write a scratch file. The error matches errors.ErrUnsupported if no call can succeed.
+	IgnoresConditions(ctx context.Context) (bool, error)
 }
+
+// MaxValueBytes is the size of the largest content for Swap. Load may cut off a longer one after one more byte.
+const MaxValueBytes = 128 << 20
 
 // ErrGone means that a Folder does not have a file. Other errors may match fs.ErrNotExist, such as that of missing credentials.
 var ErrGone = errors.New("the file was deleted")
@@ -57,10 +78,10 @@ type FolderProvider interface {
 // OpenFolder returns the folder at the relative path below in root, which is a path or a URL. It makes the directories that are missing.
 func OpenFolder(ctx context.Context, root, below string) (Folder, error) {
 	f, err := FolderBelow(ctx, root, below)
-	if dir, ok := f.(LocalFolder); ok {
-		return f, dir.make()
+	if err != nil {
+		return nil, err
 	}
-	return f, err
+	return f, f.Make()
 }
 
 // FolderBelow is OpenFolder without making a directory.
@@ -97,7 +118,8 @@ func (Local) Folder(_ context.Context, root, below string) (Folder, error) {
 	return LocalFolder{dir: filepath.Join(root, below)}, nil
 }
 
-func (f LocalFolder) make() error {
+// Make implements Folder.
+func (f LocalFolder) Make() error {
 	err := vfs.MkdirAll(f.dir, 0o777)
 	// Another process may have made any of the directories, and died before it synced them.
 	for dir := f.dir; err == nil && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
@@ -149,6 +171,18 @@ func (f LocalFolder) List(ctx context.Context, prefix string, wanted func(string
 	}
 }
 
+// Some implements Folder.
+func (f LocalFolder) Some(context.Context) (names []string, _ error) {
+	entries, err := vfs.ReadDir(f.dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, f.explain(err)
+	}
+	for _, e := range entries {
+		names = append(names, e.Name())
+	}
+	return names, nil
+}
+
 // Get implements Folder.
 func (f LocalFolder) Get(_ context.Context, file Info) (content []byte, err error) {
 	opened, err := vfs.OpenRegular(f.path(file.Name))
@@ -171,36 +205,6 @@ func (f LocalFolder) Get(_ context.Context, file Info) (content []byte, err erro
 // and perhaps an unfinished file, which List never yields.
 func (f LocalFolder) Put(_ context.Context, name string, content []byte) error {
 	return f.put(unfinishedPrefix+rand.Text(), name, content, func() error { return nil })
-}
-
-// PutIf implements Folder.
-//
-// A rename has no condition, but it needs its source and the directory of its target. So each call makes its unfinished file, removes those of
-// all other calls, and only then checks. Of two calls, either one sees what the other has done, or one has lost its file. Calls that overlap
-// may both fail, with an error that matches fs.ErrNotExist.
-func (f LocalFolder) PutIf(_ context.Context, name string, content []byte, check func() error) error {
-	prefix := unfinishedPrefix + name + "."
-	own := prefix + rand.Text()
-	ready := func() error {
-		if err := f.removeUnfinished(prefix, own); err != nil {
-			return err
-		}
-		return check()
-	}
-	if content != nil {
-		return f.put(own, name, content, ready)
-	}
-	if err := vfs.Mkdir(f.path(own), 0o777); err != nil { // a directory, into which the file is moved
-		return f.explain(err)
-	}
-	err := ready()
-	if err == nil {
-		if err = vfs.Rename(f.path(name), filepath.Join(f.path(own), name), vfs.Replace); err == nil {
-			err = f.sync()
-		}
-		err = f.explain(err)
-	}
-	return errors.Join(err, f.explain(vfs.RemoveAll(f.path(own))))
 }
 
 // removeUnfinished removes what is unfinished and has a prefix, except the one with a name.
@@ -234,11 +238,15 @@ func (f LocalFolder) put(unfinished, name string, content []byte, ready func() e
 	if err != nil {
 		return f.explain(errors.Join(err, file.Remove()))
 	}
-	return f.explain(f.sync())
+	return f.explain(f.syncRename())
 }
 
-// sync makes a rename durable. Another process may have emptied and removed the directory since, which does not undo that the rename has happened.
-func (f LocalFolder) sync() error {
+// Sync implements Folder.
+func (f LocalFolder) Sync() error { return durable.SyncDir(f.dir) }
+
+// syncRename makes a rename durable. Another process may have emptied and removed the directory since, which does not
+// undo that the rename has happened.
+func (f LocalFolder) syncRename() error {
 	if err := durable.SyncDir(f.dir); !localfs.IsGone(err) {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/internal/base/files/localfs"
+	"fletch/internal/base/sys/durable"
 	"fletch/internal/base/sys/vfs"
 )
 
@@ -33,19 +34,26 @@ func NoMoreReadable(f Folder, models []string) Folder {
 	return f
 }
 
-// localFolderFile has Sync for the data files of tables. The drive is flushed when their commit is recorded.
 type localFolderFile struct {
 	localfs.File
-	folder LocalFolder
+	folder  LocalFolder
+	durable bool // see Folder.CreateDurable
 }
 
 // Create implements Folder.
-func (f LocalFolder) Create(name string) (FolderFile, error) {
+func (f LocalFolder) Create(name string) (FolderFile, error) { return f.create(name, false) }
+
+// CreateDurable implements Folder.
+func (f LocalFolder) CreateDurable(_ context.Context, name string) (FolderFile, error) {
+	return f.create(name, true)
+}
+
+func (f LocalFolder) create(name string, isDurable bool) (FolderFile, error) {
 	file, err := localfs.Create(f.path(name), f.models...)
 	if err != nil {
 		return nil, f.explain(err)
 	}
-	return localFolderFile{file, f}, nil
+	return localFolderFile{file, f, isDurable}, nil
 }
 
 func (f localFolderFile) Write(p []byte) (int, error) {
@@ -53,7 +61,12 @@ func (f localFolderFile) Write(p []byte) (int, error) {
 	return n, f.folder.explain(err)
 }
 
-func (f localFolderFile) Commit() error { return f.folder.explain(f.Close()) }
+func (f localFolderFile) Commit() error {
+	if f.durable {
+		return errors.Join(f.Sync(), f.folder.explain(f.Close()), durable.SyncDirToDrive(f.folder.dir))
+	}
+	return f.folder.explain(f.Close())
+}
 
 func (f localFolderFile) Discard() error {
 	f.Close() //nolint:errcheck // its content is not needed, and Commit may have closed it

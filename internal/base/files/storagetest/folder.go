@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"fletch/internal/base/files/provider"
+	"fletch/internal/base/plan"
 )
 
 // TestFolder checks that the folders in root, which must be empty, do what provider.Folder promises.
@@ -47,7 +48,7 @@ func TestFolder(t *testing.T, root string) {
 		t.Errorf("read a deleted file: %v", err)
 	}
 	wantListed("", map[string]int64{".b": 10})
-	testPutIf(t, f)
+	testSwap(t, f)
 
 	// A large file is uploaded in parts.
 	large := bytes.Repeat([]byte("0123456789"), 2<<20)
@@ -71,19 +72,15 @@ func TestFolder(t *testing.T, root string) {
 	}
 }
 
-// testPutIf lets another writer change a file just after the check of a conditional write: first a new file, and then an existing one.
-func testPutIf(t *testing.T, f provider.Folder) {
+// testSwap lets another writer change a file between Load and Swap: first a new file, and then an existing one.
+func testSwap(t *testing.T, f provider.Folder) {
+	ctx := t.Context()
 	for _, faster := range []string{"first", "second"} {
-		checked := false
-		err := f.PutIf(t.Context(), "d", []byte("stale"), func() error {
-			if checked {
-				return errors.New("it has changed")
-			}
-			checked = true
-			must(t, f.PutIf(t.Context(), "d", []byte(faster), func() error { return nil }))
-			return nil
-		})
-		if got, unread := f.Get(t.Context(), provider.Info{Name: "d", Size: int64(len(faster))}); err == nil || string(got) != faster {
+		old, err := f.Load(ctx, "d")
+		must(t, err)
+		must(t, f.Swap(ctx, "d", old, []byte(faster)))
+		err = f.Swap(ctx, "d", old, []byte("stale"))
+		if got, unread := f.Load(ctx, "d"); !errors.Is(err, plan.ErrConflict) || string(got) != faster {
 			t.Errorf("the stale write returns %v, and the file has %q, %v; want %q", err, got, unread, faster)
 		}
 	}

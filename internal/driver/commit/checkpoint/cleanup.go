@@ -38,25 +38,21 @@ func Cleanup(ctx context.Context, g *plan.Graph, job string, succeeded bool) err
 	if err != nil || keep && !succeeded {
 		return err
 	}
-	// A resumed job may have begun while the pieces were removed.
-	if latest, _, err := d.latestRun(ctx); latest != job {
-		return err
-	}
-	still := func() error {
-		var found record // it may be the result of this write, if a store's answer was lost
-		if err := d.readRecord(ctx, &found); err != nil || found.owner().Run == job {
-			return err
+	// Another run may have begun while the pieces were removed.
+	still := func(found *record) error {
+		if found.owner().Run != job {
+			return fault.Permanentf("another run has taken over %s: %w", d.folder, errOtherRun)
 		}
-		return fault.Permanentf("another run has taken over %s: %w", d.folder, errOtherRun)
+		return nil
 	}
 	if keep {
 		r.Succeeded = job
 		r.Runs = nil // the next run writes all outputs again
-		return putIf(ctx, d, recordName, &r, still)
+		return d.swapRecord(ctx, appendValue(nil, format, &r), still)
 	}
-	if err := d.folder.PutIf(ctx, recordName, nil, still); errors.Is(err, errOtherRun) {
+	if err := d.swapRecord(ctx, nil, still); errors.Is(err, errOtherRun) {
 		return nil
-	} else if err != nil && !errors.Is(err, provider.ErrGone) {
+	} else if err != nil {
 		return err
 	}
 	return d.removeRest(ctx)

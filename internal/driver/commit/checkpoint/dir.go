@@ -8,7 +8,6 @@ import (
 	"hash/crc32"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
 
 	"fletch/fault"
@@ -41,19 +40,16 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 type Dir struct{ folder provider.Folder }
 
 // Open returns the directory of a graph that has one. It does not make it.
+//
+// Its files are no more readable than the graph's outputs. Each of their partitions may have its own permissions, and
+// there may be very many. So they count as a place with unknown ones.
 func Open(ctx context.Context, g *plan.Graph) (Dir, error) {
 	folder, err := provider.FolderAt(ctx, g.Checkpoints.Dir)
-	return dirOf(folder, g), err
-}
-
-// dirOf returns a directory whose files are no more readable than a graph's outputs. Each of their partitions may have
-// its own permissions, and there may be very many. So they count as a place with unknown ones.
-func dirOf(folder provider.Folder, g *plan.Graph) Dir {
 	models := g.Outputs()
 	if slices.ContainsFunc(g.Sinks(), func(n *plan.Node) bool { return len(n.Sink.By) > 0 }) {
 		models = append(models, "partitions")
 	}
-	return Dir{provider.NoMoreReadable(folder, models)}
+	return Dir{provider.NoMoreReadable(folder, models)}, err
 }
 
 // damaged returns the error for a file that is not as it was written.
@@ -74,7 +70,7 @@ func (d Dir) open(ctx context.Context, name string) (provider.File, error) {
 }
 
 // readAt returns bytes of a file, in new memory.
-func (d Dir) readAt(file provider.File, name string, from, to int64) ([]byte, error) {
+func (d Dir) readAt(file io.ReaderAt, name string, from, to int64) ([]byte, error) {
 	b := make([]byte, to-from)
 	switch n, err := file.ReadAt(b, from); {
 	case n == len(b):
@@ -86,11 +82,8 @@ func (d Dir) readAt(file provider.File, name string, from, to int64) ([]byte, er
 	}
 }
 
-// appendValue appends a value and its footer.
-func appendValue[T any](dst []byte, value *T) []byte { return appendValueIn(dst, format, value) }
-
-// appendValueIn is appendValue for a file of a given format.
-func appendValueIn[T any](dst []byte, version int, value *T) []byte {
+// appendValue appends a value and the footer of a file with a format.
+func appendValue[T any](dst []byte, version int, value *T) []byte {
 	text, err := json.Marshal(value)
 	if err != nil {
 		panic(err) // all values are plain
@@ -103,12 +96,12 @@ func appendFooter(dst []byte, version int, value []byte) []byte {
 }
 
 // readValue reads the value at the end of a file, and returns where it begins.
-func readValue[T any](d Dir, file provider.File, name string, value *T) (start int64, err error) {
-	end := file.Size() - int64(footerBytes)
+func readValue[T any](d Dir, file io.ReaderAt, size int64, name string, value *T) (start int64, err error) {
+	end := size - int64(footerBytes)
 	if end < 0 {
 		return 0, d.damaged(name, io.ErrUnexpectedEOF)
 	}
-	footer, err := d.readAt(file, name, end, file.Size())
+	footer, err := d.readAt(file, name, end, size)
 	if err != nil {
 		return 0, err
 	}
@@ -135,14 +128,8 @@ func readValue[T any](d Dir, file provider.File, name string, value *T) (start i
 }
 
 func parseFooter(footer string) (version int, length int64, sum uint32, ok bool) {
-	words := strings.Fields(footer)
-	if len(words) != 4 {
-		return 0, 0, 0, false
-	}
-	version, wrongVersion := strconv.Atoi(words[1])
-	n, wrongLength := strconv.ParseUint(words[2], 16, 32)
-	crc, wrongSum := strconv.ParseUint(words[3], 16, 32)
-	return version, int64(n), uint32(crc), errors.Join(wrongVersion, wrongLength, wrongSum) == nil && fmt.Sprintf(footerForm, version, n, crc) == footer
+	_, err := fmt.Sscanf(footer, "\nfletch-checkpoint %d %x %x", &version, &length, &sum)
+	return version, length, sum, err == nil && length >= 0 && fmt.Sprintf(footerForm, version, length, sum) == footer
 }
 
 // get reads a file that is one value.
@@ -152,18 +139,8 @@ func get[T any](ctx context.Context, d Dir, name string, value *T) error {
 		return err
 	}
 	defer file.Close()
-	_, err = readValue(d, file, name, value)
+	_, err = readValue(d, file, file.Size(), name, value)
 	return err
-}
-
-// put writes a file that is one value, durably and atomically.
-func put[T any](ctx context.Context, d Dir, name string, value *T) error {
-	return d.folder.Put(ctx, name, appendValue(nil, value))
-}
-
-// putIf is put with the condition of Folder.PutIf.
-func putIf[T any](ctx context.Context, d Dir, name string, value *T, check func() error) error {
-	return d.folder.PutIf(ctx, name, appendValue(nil, value), check)
 }
 
 // list returns the wanted names with a prefix, in order.

@@ -25,7 +25,7 @@ type fingerprint struct {
 }
 
 func hash[T any](value T) string {
-	sum := sha256.Sum256(appendValue(nil, &value))
+	sum := sha256.Sum256(appendValue(nil, format, &value))
 	return hex.EncodeToString(sum[:16])
 }
 

@@ -21,10 +21,10 @@ func killedOldRun(t *testing.T, dir string, marks ...string) *plan.Graph {
 	}
 	d, err := Open(t.Context(), g)
 	must(t, err)
-	must(t, put(t.Context(), d, recordName, &r))
+	must(t, d.folder.Put(t.Context(), recordName, appendValue(nil, format, &r)))
 	id := publish.OutputID("old", tableSink)
 	for _, mark := range marks {
-		must(t, put(t.Context(), d, mark+id, &id))
+		must(t, d.folder.Put(t.Context(), mark+id, appendValue(nil, format, &id)))
 	}
 	return g
 }

@@ -113,7 +113,7 @@ func (w *Writer) Finish(reusable bool, records int64, checksums plan.Checksums) 
 	if len(w.zones) > 0 {
 		version, w.index.Zones = zonedFormat, w.zones.AppendDefinitions(nil)
 	}
-	_, err := w.Write(appendValueIn(nil, version, &w.index))
+	_, err := w.Write(appendValue(nil, version, &w.index))
 	return w.index.part(), err
 }
 
@@ -143,7 +143,7 @@ func (d Dir) openPiece(ctx context.Context, name string) (*Piece, error) {
 		return nil, err
 	}
 	p := &Piece{dir: d, file: file}
-	end, err := readValue(d, file, name, &p.index)
+	end, err := readValue(d, file, file.Size(), name, &p.index)
 	if err == nil && !p.index.describes(name, end) {
 		err = d.damaged(name, errors.New("its index is that of another file"))
 	}

@@ -17,7 +17,7 @@ const pausingScheme = "pausing"
 
 func init() { provider.Register(pausingScheme, pausing{}) }
 
-// pausing provides local directories that call the hook of a context before each Put, PutIf and List. For PutIf, "Put" follows the check.
+// pausing provides local directories that call the hook of a context before each Load, Swap and List.
 type pausing struct{ provider.Provider }
 
 type hookKey struct{}
@@ -32,17 +32,14 @@ type pausingFolder struct {
 	before func(method string)
 }
 
-func (f pausingFolder) Put(ctx context.Context, name string, content []byte) error {
-	f.before("Put")
-	return f.Folder.Put(ctx, name, content)
+func (f pausingFolder) Load(ctx context.Context, name string) ([]byte, error) {
+	f.before("Load")
+	return f.Folder.Load(ctx, name)
 }
 
-func (f pausingFolder) PutIf(ctx context.Context, name string, content []byte, check func() error) error {
-	f.before("PutIf")
-	return f.Folder.PutIf(ctx, name, content, func() error {
-		defer f.before("Put")
-		return check()
-	})
+func (f pausingFolder) Swap(ctx context.Context, name string, old, next []byte) error {
+	f.before("Swap")
+	return f.Folder.Swap(ctx, name, old, next)
 }
 
 func (f pausingFolder) List(ctx context.Context, prefix string, wanted func(string) bool) iter.Seq2[provider.Info, error] {
@@ -70,15 +67,15 @@ func wantError(t *testing.T, err error, text string) {
 
 // A begin step stalls just before its record appears, until a later run has begun.
 func TestRunDuringBegin(t *testing.T) {
-	for _, resumes := range []bool{false, true} {
+	for resumes, want := range map[bool]string{false: "another run has used", true: "is still using"} {
 		dir := t.TempDir()
 		if resumes {
 			begun(t, dir, "earlier")
 		}
 		stalled := listed(t, dir, "stalled")
 		var later *plan.Graph
-		ctx := pausedAt(t, stalled, "Put", func() { later = begun(t, dir, "later") })
-		wantError(t, Begin(ctx, stalled), "another process")
+		ctx := pausedAt(t, stalled, "Swap", func() { later = begun(t, dir, "later") })
+		wantError(t, Begin(ctx, stalled), want)
 		wantOwner(t, later, "later")
 	}
 }
@@ -93,10 +90,10 @@ func TestBeginDuringCleanup(t *testing.T) {
 
 // The clean-up stalls just before it removes the record, until a later run has begun.
 func TestRunDuringRemovalOfTheRecord(t *testing.T) {
-	for _, before := range []string{"PutIf", "Put"} {
+	for _, before := range []string{"Load", "Swap"} {
 		dir := t.TempDir()
 		first := begun(t, dir, "first")
-		_ = Cleanup(pausedAt(t, first, before, func() { begun(t, dir, "later") }), first, "first", true) // it may find its unfinished file gone
+		must(t, Cleanup(pausedAt(t, first, before, func() { begun(t, dir, "later") }), first, "first", true))
 		d, err := Open(t.Context(), &plan.Graph{Checkpoints: &plan.Checkpoints{Dir: strings.TrimPrefix(first.Checkpoints.Dir, pausingScheme+"://")}})
 		must(t, err)
 		if latest, _, err := d.latestRun(t.Context()); latest != "later" {
@@ -107,13 +104,13 @@ func TestRunDuringRemovalOfTheRecord(t *testing.T) {
 
 // The clean-up of a job that keeps its checkpoints stalls just before it writes the record, until a later run has begun.
 func TestRunDuringKeepingCleanup(t *testing.T) {
-	for before, want := range map[string]string{"PutIf": "another run has taken over", "Put": "another process"} {
+	for _, before := range []string{"Load", "Swap"} {
 		dir := t.TempDir()
 		first := listedWith(t, dir, "first", true, keeping)
 		must(t, Begin(t.Context(), first))
 		var later *plan.Graph
 		ctx := pausedAt(t, first, before, func() { later = begun(t, dir, "later") })
-		wantError(t, Cleanup(ctx, first, "first", true), want)
+		wantError(t, Cleanup(ctx, first, "first", true), "another run has taken over")
 		wantOwner(t, later, "later")
 	}
 }

@@ -1,6 +1,7 @@
 package checkpoint
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -70,10 +71,7 @@ const maxRuns = 1000
 // validID matches the IDs of checkpoints and outputs. They become parts of paths.
 var validID = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,199}$`) })
 
-func (d Dir) readRecord(ctx context.Context, r *record) error {
-	if err := get(ctx, d, recordName, r); err != nil {
-		return err
-	}
+func (r *record) hasValidIDs() bool {
 	valid := true
 	for _, e := range r.Checkpoints {
 		valid = valid && validID().MatchString(e.ID)
@@ -81,10 +79,39 @@ func (d Dir) readRecord(ctx context.Context, r *record) error {
 	for _, run := range r.Runs {
 		valid = valid && !slices.ContainsFunc(run.Outputs, func(o output) bool { return !validID().MatchString(o.ID) })
 	}
-	if !valid {
-		return d.damaged(recordName, errors.New("it has an ID that no job has made"))
+	return valid
+}
+
+func (d Dir) readRecord(ctx context.Context, r *record) error {
+	if err := get(ctx, d, recordName, r); err != nil || r.hasValidIDs() {
+		return err
 	}
-	return nil
+	return d.damaged(recordName, errors.New("it has an ID that no job has made"))
+}
+
+// maxSwaps is how often swapRecord tries. A try fails if calls overlap, or if a store's answer is lost.
+const maxSwaps = 10
+
+// swapRecord replaces the record, or removes it if next is empty, unless check refuses the present one. That is zero if
+// it is missing or damaged, and may be the result of an earlier try.
+func (d Dir) swapRecord(ctx context.Context, next []byte, check func(found *record) error) error {
+	for tries := 1; ; tries++ {
+		old, err := d.folder.Load(ctx, recordName)
+		if err != nil {
+			return err
+		}
+		var found record
+		_, err = readValue(d, bytes.NewReader(old), int64(len(old)), recordName, &found)
+		if errors.Is(err, plan.ErrDamaged) || err == nil && !found.hasValidIDs() {
+			found, err = record{}, nil
+		}
+		if err = cmp.Or(err, check(&found)); err != nil {
+			return err
+		}
+		if err = d.folder.Swap(ctx, recordName, old, next); !errors.Is(err, plan.ErrConflict) || tries == maxSwaps {
+			return err
+		}
+	}
 }
 
 // latestRun returns the ID of the run that owns the directory. It is empty if there is none, or if the record is missing or damaged.

@@ -22,7 +22,7 @@ type seal struct {
 
 // Seal records that the checkpoint with an ID is complete.
 func (d Dir) Seal(ctx context.Context, id string, s plan.Seal) error {
-	return put(ctx, d, sealPrefix+id, &seal{s, id, time.Now().UTC()})
+	return d.folder.Put(ctx, sealPrefix+id, appendValue(nil, format, &seal{s, id, time.Now().UTC()}))
 }
 
 func (d Dir) readSeal(ctx context.Context, id string) (s seal, err error) {

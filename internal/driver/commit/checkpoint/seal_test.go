@@ -30,7 +30,7 @@ func TestWrongSeals(t *testing.T) {
 		"with pieces out of order": {"x", [2]int{1, 0}, plan.ErrDamaged},
 	} {
 		pieces := []plan.Part{{Partition: test.partitions[0]}, {Partition: test.partitions[1]}}
-		must(t, put(t.Context(), d, sealPrefix+"x", &seal{ID: test.id, Pieces: pieces}))
+		must(t, d.folder.Put(t.Context(), sealPrefix+"x", appendValue(nil, format, &seal{ID: test.id, Pieces: pieces})))
 		if _, err := d.readSeal(t.Context(), "x"); !errors.Is(err, test.want) {
 			t.Errorf("a seal %s: %v", name, err)
 		}

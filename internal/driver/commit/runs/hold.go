@@ -9,7 +9,7 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/base/coord/lease"
-	"fletch/internal/driver/commit/dirstore"
+	"fletch/internal/base/files/provider"
 )
 
 // ErrNotHeld is wrapped by the error of a job that no longer holds its run.
@@ -285,7 +285,7 @@ func (r Record) Release(ctx context.Context, succeeded bool, cleaned []Output, s
 		return nil
 	})
 	if err = errors.Join(err, r.endLease(ctx, r.Job)); err == nil && empty {
-		if folder, ok := r.Store.(dirstore.Folder); ok {
+		if folder, ok := r.Store.(provider.Folder); ok {
 			return folder.Remove(ctx, prefix)
 		}
 	}

@@ -16,8 +16,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/base/coord/backoff"
+	"fletch/internal/base/files/provider"
 	"fletch/internal/base/plan"
-	"fletch/internal/driver/commit/dirstore"
 )
 
 // Record is the record of the runs of one job, as one of its tries uses it. Its methods block, and may be called concurrently.
@@ -42,7 +42,7 @@ const (
 	// format is the only one that is written. The earlier ones are read alike, but their readers would drop parts of the
 	// staged entries.
 	format   = 3
-	maxBytes = dirstore.MaxBytes
+	maxBytes = provider.MaxValueBytes
 	// maxRuns is how many runs without a holder or a decision the record keeps.
 	maxRuns = 100
 	// maxSwaps is how often a change is tried while others change the record.
@@ -173,7 +173,7 @@ func (r Record) Unfinished(ctx context.Context) (bool, error) {
 	return c.find(func(run *Run) bool { return run.PendingIn(Sinks(r.Graph)) }) != nil, err
 }
 
-// Store holds values by key: a dirstore.Folder, or the destination of a connector. An empty value is none.
+// Store holds values by key: a provider.Folder, or the destination of a connector. An empty value is none.
 type Store interface {
 	fmt.Stringer
 	Load(ctx context.Context, key string) ([]byte, error)

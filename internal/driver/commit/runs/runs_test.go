@@ -17,8 +17,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/internal/base/files/object"
 	"fletch/internal/base/files/object/objecttest"
+	"fletch/internal/base/files/provider"
 	"fletch/internal/base/plan"
-	"fletch/internal/driver/commit/dirstore"
 )
 
 var bucket *objecttest.Memory
@@ -45,7 +45,7 @@ type try struct {
 // list lists a job that takes all holders for dead.
 func list(t *testing.T, dir, job string) *try {
 	t.Helper()
-	folder, err := dirstore.Open(t.Context(), dir)
+	folder, err := provider.FolderAt(t.Context(), dir)
 	must(t, err)
 	g := &plan.Graph{Job: "job", Submitted: 1, Run: &plan.RunSpec{ID: "monday", Dir: dir, Lease: plan.DefaultLease}}
 	for i, path := range []string{"/a", "/b"} {
@@ -141,7 +141,7 @@ func countIn(t *testing.T, path string) {
 	steps := map[string]int{}
 	var counting sync.WaitGroup
 	for range 4 {
-		folder, err := dirstore.Open(t.Context(), path)
+		folder, err := provider.FolderAt(t.Context(), path)
 		must(t, err)
 		counting.Go(func() {
 			for done := 0; done < 30; {

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"fletch/fault"
+	"fletch/internal/base/files/provider"
 	"fletch/internal/base/files/publish"
-	"fletch/internal/driver/commit/dirstore"
 	"fletch/internal/driver/commit/runs"
 	"fletch/report"
 )
@@ -96,7 +96,7 @@ func (j *Job) findDamagedTimes(ctx context.Context) ([]leftover, error) {
 	if j.Graph.Run.TimesDir == "" {
 		return nil, nil
 	}
-	folder, err := dirstore.Open(ctx, j.Graph.Run.TimesDir)
+	folder, err := provider.FolderAt(ctx, j.Graph.Run.TimesDir)
 	if err != nil {
 		return nil, err
 	}

@@ -11,11 +11,11 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/base/files/ledger"
+	"fletch/internal/base/files/provider"
 	"fletch/internal/base/files/publish"
 	"fletch/internal/base/plan"
 	"fletch/internal/driver/commit/checkpoint"
 	"fletch/internal/driver/commit/decide"
-	"fletch/internal/driver/commit/dirstore"
 	"fletch/internal/driver/commit/runs"
 )
 
@@ -200,7 +200,7 @@ func (l *lister) checkNotMoved(ctx context.Context, record *runs.Record) error {
 		return found && err == nil // the job need not be allowed to read there
 	}
 	for _, dir := range g.BesideOutputs() {
-		if folder, err := dirstore.Open(ctx, dir); err == nil && dir != g.Run.Dir && unfinished(folder) {
+		if folder, err := provider.FolderAt(ctx, dir); err == nil && dir != g.Run.Dir && unfinished(folder) {
 			return fault.Stopf("an earlier run has not finished its commit, and has its record beside another output: "+
 				"add --checkpoints %s", folder)
 		}

@@ -13,7 +13,6 @@ import (
 	"fletch/internal/base/files/provider"
 	"fletch/internal/base/files/publish"
 	"fletch/internal/base/plan"
-	"fletch/internal/driver/commit/dirstore"
 	"fletch/internal/driver/commit/runs"
 )
 
@@ -72,11 +71,11 @@ func (j *Job) openRecord(ctx context.Context) (*runs.Record, error) {
 		}
 		return &runs.Record{Store: connectorStore{j.Program[first.ID].In(g)}, Graph: g, Job: j.ID}, nil
 	}
-	folder, err := dirstore.Open(ctx, g.Run.Dir)
+	folder, err := provider.FolderAt(ctx, g.Run.Dir)
 	if err != nil {
 		return nil, j.unlessOptional(err)
 	}
-	folder.Folder = provider.NoMoreReadable(folder.Folder, g.Outputs())
+	folder = provider.NoMoreReadable(folder, g.Outputs())
 	return &runs.Record{Store: folder, Graph: g, Job: j.ID}, nil
 }
 

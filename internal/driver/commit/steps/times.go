@@ -12,8 +12,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/internal/base/coord/backoff"
+	"fletch/internal/base/files/provider"
 	"fletch/internal/base/plan"
-	"fletch/internal/driver/commit/dirstore"
 )
 
 // runTimes is the stored list of the times of a job's named runs: see docs/format/runs.md. A job needs it if the paths
@@ -71,7 +71,7 @@ func (j *Job) KeepTime(ctx context.Context) (warnings []string, err error) {
 // firstTime returns the time of the run's first try. It stores the job's own time if there is none.
 func (j *Job) firstTime(ctx context.Context) (int64, error) {
 	g := j.Graph
-	folder, err := dirstore.Open(ctx, g.Run.TimesDir)
+	folder, err := provider.FolderAt(ctx, g.Run.TimesDir)
 	if err != nil {
 		return 0, err
 	}
