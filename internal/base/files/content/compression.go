@@ -49,7 +49,7 @@ func CompressionOf(head []byte) Compression {
 		return Gzip
 	case bytes.HasPrefix(head, []byte("\x28\xb5\x2f\xfd")), isZstdSkippable(head):
 		return Zstd
-	case IsBzip2(head):
+	case isBzip2(head):
 		return Bzip2
 	case bytes.HasPrefix(head, []byte("\xfd7zXZ\x00")):
 		return XZ
@@ -110,8 +110,8 @@ func IsGzip(head []byte) bool {
 	return bytes.HasPrefix(head, []byte("\x1f\x8b\x08")) && (len(head) < 4 || head[3]&0xe0 == 0)
 }
 
-// WasGzip reports whether head looks like the beginning of a gzip member with one damaged byte.
-func WasGzip(head []byte) bool {
+// wasGzip reports whether head looks like the beginning of a gzip member with one damaged byte.
+func wasGzip(head []byte) bool {
 	same := 0
 	for i, b := range []byte("\x1f\x8b\x08") {
 		if i < len(head) && head[i] == b {
@@ -124,15 +124,15 @@ func WasGzip(head []byte) bool {
 // isZlib reports whether head begins a zlib stream, as in Hadoop's .deflate files. The stream's first two bytes may
 // also be letters, so the rest must not be text and must decompress.
 func isZlib(head []byte) bool {
-	if !BeginsZlib(head) || !hasControl(head[2:min(len(head), binaryWithin)]) {
+	if !beginsZlib(head) || !hasControl(head[2:min(len(head), binaryWithin)]) {
 		return false
 	}
 	_, err := io.Copy(io.Discard, flate.NewReader(bytes.NewReader(head[2:])))
 	return err == nil || errors.Is(err, io.ErrUnexpectedEOF)
 }
 
-// BeginsZlib reports whether head has the first two bytes of a zlib stream. Use it where a stream is expected.
-func BeginsZlib(head []byte) bool {
+// beginsZlib reports whether head has the first two bytes of a zlib stream. Use it where a stream is expected.
+func beginsZlib(head []byte) bool {
 	return len(head) > 2 && head[0] == 'x' && binary.BigEndian.Uint16(head)%31 == 0 && head[1]&0x20 == 0
 }
 
@@ -141,9 +141,9 @@ func isZstdSkippable(head []byte) bool {
 	return len(head) >= 4 && head[0]&0xf0 == 0x50 && bytes.Equal(head[1:4], []byte("\x2a\x4d\x18"))
 }
 
-// IsBzip2 reports whether head begins a bzip2 stream: the level, followed by the magic number of the first block, or
+// isBzip2 reports whether head begins a bzip2 stream: the level, followed by the magic number of the first block, or
 // that of the stream's end if it is empty.
-func IsBzip2(head []byte) bool {
+func isBzip2(head []byte) bool {
 	if len(head) < 10 || !bytes.HasPrefix(head, []byte("BZh")) || head[3] < '1' || head[3] > '9' {
 		return false
 	}

@@ -43,7 +43,7 @@ func (c Compression) Open(file *bufio.Reader, onEnd func(n int)) (io.Reader, err
 	case Zstd:
 		return openZstd(file)
 	case Bzip2:
-		return &members{buf: file, plain: bzip2.NewReader(&padded{Reader: file}), begins: IsBzip2, onEnd: onEnd}, nil
+		return &members{buf: file, plain: bzip2.NewReader(&padded{Reader: file}), begins: isBzip2, onEnd: onEnd}, nil
 	case XZ:
 		return xz.NewReader(file, MaxWindowBytes)
 	case Zlib:

@@ -4,69 +4,53 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"io"
-	"sync"
+
+	"golang.org/x/sync/semaphore"
 )
 
-// Decompress returns the beginning of a file's text: at least HeadBytes and one more, unless the text ends or is
-// damaged before. To read further may be an error. compressed is false if the text is the file as it is stored. As for
-// the formats, the content decides that, and not the name.
+// windows limits the memory of all calls of Decompress in the process. Even a tiny file of xz needs a window of 8 MiB.
+var windows = semaphore.NewWeighted(2 * MaxWindowBytes)
+
+// Decompress returns at most limit bytes of a file's text. start is the file's beginning, with at least HeadBytes unless
+// that is all, and rest follows it. As for the formats, the content decides whether the file is compressed, and not the
+// name. If it is not, or is damaged before its text begins, the result is start. Later damage only ends the text.
 //
-// Many goroutines may call it at once. A decoder's memory is free again when it returns.
-func Decompress(_ string, file *bufio.Reader) (text io.Reader, compressed bool, _ error) {
-	head, err := file.Peek(min(file.Size(), HeadBytes))
-	if err == nil && len(head) < HeadBytes {
-		file = bufio.NewReaderSize(file, HeadBytes)
-		head, err = file.Peek(HeadBytes)
-	}
-	if err != nil && !errors.Is(err, io.EOF) {
-		return nil, false, err
-	}
-	compression := CompressionOf(head)
+// The error is one of rest or of the context. Many goroutines may call Decompress at once.
+func Decompress(ctx context.Context, start []byte, rest io.Reader, limit int64) ([]byte, error) {
+	compression := CompressionOf(start[:min(len(start), HeadBytes)])
 	if compression == Uncompressed {
-		return file, false, nil
+		return start, nil
 	}
-	defer reserveWindow(compression.Window(head))()
-	plain, err := compression.Open(file, nil)
-	if err != nil {
-		return nil, true, err
+	window := int64(compression.Window(start))
+	if err := windows.Acquire(ctx, window); err != nil {
+		return nil, err
 	}
-	start, err := io.ReadAll(io.LimitReader(plain, HeadBytes+1))
-	if err == nil && len(start) <= HeadBytes {
-		return bytes.NewReader(start), true, nil
+	defer windows.Release(window)
+	stored := &failures{Reader: io.MultiReader(bytes.NewReader(start), rest)}
+	plain, err := compression.Open(bufio.NewReaderSize(stored, 2*HeadBytes), nil)
+	var text []byte
+	if err == nil {
+		text, err = io.ReadAll(io.LimitReader(plain, limit))
 	}
-	return io.MultiReader(bytes.NewReader(start), failing{cmp.Or(err, errBeyondHead)}), true, nil
+	if err != nil && len(text) == 0 {
+		return start, stored.err
+	}
+	return text, stored.err
 }
 
-var errBeyondHead = errors.New("only the beginning of the file was decompressed")
+// failures tells the errors of a file from those of its content.
+type failures struct {
+	io.Reader
+	err error
+}
 
-// failing is a reader that only returns an error.
-type failing struct{ err error }
-
-func (f failing) Read([]byte) (int, error) { return 0, f.err }
-
-// windows limits the memory of all calls of Decompress in the process. Even a tiny file of xz needs a window of 8 MiB.
-var windows = struct {
-	taking sync.Mutex    // two calls that each had a part of their units would wait for each other
-	units  chan struct{} // has an element for each unit in use; never closed
-}{units: make(chan struct{}, 2*MaxWindowBytes/windowUnitBytes)}
-
-const windowUnitBytes = 1 << 20
-
-// reserveWindow waits until there is room for a window of a size in bytes.
-func reserveWindow(size int) (release func()) {
-	units := min(size, MaxWindowBytes) / windowUnitBytes
-	if units > 0 {
-		windows.taking.Lock()
-		defer windows.taking.Unlock()
+func (r *failures) Read(p []byte) (int, error) {
+	n, err := r.Reader.Read(p)
+	if !errors.Is(err, io.EOF) {
+		r.err = cmp.Or(r.err, err)
 	}
-	for range units {
-		windows.units <- struct{}{}
-	}
-	return func() {
-		for range units {
-			<-windows.units
-		}
-	}
+	return n, err
 }

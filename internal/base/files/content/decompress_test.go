@@ -1,7 +1,6 @@
 package content
 
 import (
-	"bufio"
 	"bytes"
 	"compress/gzip"
 	"compress/zlib"
@@ -42,44 +41,40 @@ func pack[W io.WriteCloser](t *testing.T, newWriter func(io.Writer) W, text stri
 	return stored.String()
 }
 
-func readText(stored io.Reader) (text string, compressed bool, _ error) {
-	r, compressed, err := Decompress("a.gz", bufio.NewReaderSize(stored, 16))
-	if err != nil {
-		return "", compressed, err
-	}
-	all, err := io.ReadAll(r)
-	return string(all), compressed, err
+func readText(t *testing.T, stored string) (string, error) {
+	n := min(len(stored), HeadBytes)
+	text, err := Decompress(t.Context(), []byte(stored[:n]), strings.NewReader(stored[n:]), HeadBytes+1)
+	return string(text), err
 }
 
 func TestDecompress(t *testing.T) {
 	const line = "a,b\n"
 	long := strings.Repeat(line, HeadBytes)
 	member := pack(t, gzip.NewWriter, line)
-	for name, c := range map[string]struct {
-		stored, want string
-		err          error
-	}{
+	for name, c := range map[string]struct{ stored, want string }{
 		"empty":       {},
-		"plain":       {stored: long, want: long},
+		"plain":       {stored: long, want: long[:HeadBytes]},
 		"like zlib":   {stored: "x^2,y\n", want: "x^2,y\n"},
 		"gzip":        {stored: member + member, want: line + line},
 		"padded gzip": {stored: member + strings.Repeat("\x00", 2*HeadBytes), want: line},
-		"truncated":   {stored: member[:len(member)-2], want: line, err: io.ErrUnexpectedEOF},
-		"long":        {stored: pack(t, gzip.NewWriter, long), want: long[:HeadBytes+1], err: errBeyondHead},
+		"truncated":   {stored: member[:len(member)-2], want: line},
+		"no text":     {stored: member[:8], want: member[:8]},
+		"long":        {stored: pack(t, gzip.NewWriter, long), want: long[:HeadBytes+1]},
 		"zlib":        {stored: strings.Repeat(pack(t, zlib.NewWriter, line), 2), want: line + line},
 		"zstd":        {stored: strings.Repeat(string(zstd.EncodeTo(nil, []byte(line))), 2), want: line + line},
 		"bzip2":       {stored: strings.Repeat(unhex(t, bzip2Line), 2), want: line + line},
 		"xz":          {stored: strings.Repeat(unhex(t, xzLine), 2), want: line + line},
 	} {
-		text, compressed, err := readText(strings.NewReader(c.stored))
-		if text != c.want || compressed != (c.stored != c.want) || !errors.Is(err, c.err) {
-			t.Errorf("%s: %d bytes %.20q, compressed %v, %v", name, len(text), text, compressed, err)
+		if text, err := readText(t, c.stored); text != c.want || err != nil {
+			t.Errorf("%s: %d bytes %.20q, %v", name, len(text), text, err)
 		}
 	}
 }
 
 func TestDecompressReturnsTheErrorOfARead(t *testing.T) {
-	if _, _, err := readText(iotest.TimeoutReader(strings.NewReader("a,b\n"))); !errors.Is(err, iotest.ErrTimeout) {
+	start := []byte(pack(t, gzip.NewWriter, "a,b\n"))[:12]
+	_, err := Decompress(t.Context(), start, iotest.ErrReader(iotest.ErrTimeout), HeadBytes)
+	if !errors.Is(err, iotest.ErrTimeout) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -89,13 +84,14 @@ func TestDecompressReleasesItsWindow(t *testing.T) {
 	var calls sync.WaitGroup
 	for range 40 { // more than fit at once
 		calls.Go(func() {
-			if text, _, err := readText(strings.NewReader(stored)); text != "a,b\n" || err != nil {
+			if text, err := readText(t, stored); text != "a,b\n" || err != nil {
 				t.Errorf("got %q, %v", text, err)
 			}
 		})
 	}
 	calls.Wait()
-	if n := len(windows.units); n > 0 {
-		t.Errorf("%d units are still in use", n)
+	if !windows.TryAcquire(2 * MaxWindowBytes) {
+		t.Fatal("a window is still in use")
 	}
+	windows.Release(2 * MaxWindowBytes)
 }

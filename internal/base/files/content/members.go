@@ -51,7 +51,7 @@ func openZlib(r *bufio.Reader, onEnd func(n int)) (io.Reader, error) {
 		return nil, err
 	}
 	next := func() error { return z.(zlib.Resetter).Reset(r, nil) } //nolint:forcetypeassert // as the package says
-	return &members{buf: r, plain: z, begins: BeginsZlib, next: next, onEnd: onEnd}, nil
+	return &members{buf: r, plain: z, begins: beginsZlib, next: next, onEnd: onEnd}, nil
 }
 
 func (m *members) Read(p []byte) (n int, err error) {
@@ -82,7 +82,7 @@ func (m *members) nextMember() error {
 		if m.next != nil && (string(head) == "\x1f" || string(head) == "\x1f\x8b") { // the file ends within gzip's magic number
 			return io.ErrUnexpectedEOF
 		}
-		if m.next != nil && WasGzip(head) {
+		if m.next != nil && wasGzip(head) {
 			return errMemberLost
 		}
 		if m.continuesAsText() {

@@ -1,9 +1,6 @@
 package listing
 
 import (
-	"bufio"
-	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,40 +30,9 @@ func (f *File) Ends(ctx context.Context) (ends ledger.Ends, err error) {
 			return ends, err
 		}
 	}
-	ends.Text, err = f.text(opened, ends.Start)
+	read := int64(len(ends.Start))
+	ends.Text, err = content.Decompress(ctx, ends.Start, io.NewSectionReader(opened, read, f.Size-read), ledger.TextBytes)
 	return ends, err
-}
-
-// text returns the beginning of a file after decompression. Of a damaged file, it returns what is stored.
-func (f *File) text(opened io.ReaderAt, start []byte) ([]byte, error) {
-	if content.CompressionOf(start[:min(len(start), content.HeadBytes)]) == content.Uncompressed {
-		return start, nil
-	}
-	rest := &failures{Reader: io.NewSectionReader(opened, int64(len(start)), f.Size-int64(len(start)))}
-	stored := bufio.NewReaderSize(io.MultiReader(bytes.NewReader(start), rest), ledger.StartBytes)
-	plain, compressed, err := content.Decompress(f.Name, stored)
-	if !compressed || err != nil {
-		return start, rest.err
-	}
-	text, err := io.ReadAll(io.LimitReader(plain, ledger.TextBytes))
-	if err != nil && len(text) == 0 {
-		return start, rest.err
-	}
-	return text, rest.err
-}
-
-// failures tells the errors of a file from those of its content.
-type failures struct {
-	io.Reader
-	err error
-}
-
-func (r *failures) Read(p []byte) (int, error) {
-	n, err := r.Reader.Read(p)
-	if !errors.Is(err, io.EOF) {
-		r.err = cmp.Or(r.err, err)
-	}
-	return n, err
 }
 
 func (f *File) readAt(opened io.ReaderAt, offset, length int64) ([]byte, error) {
