@@ -123,10 +123,7 @@ func list(ctx context.Context, pattern string, filter *ConsumedFilter, tables *t
 	if pattern == plan.Stdio {
 		return listStdin()
 	}
-	if err := pathname.Check("input", pattern); err != nil {
-		return listing{}, err
-	}
-	opener, err := provider.For("input", pattern)
+	opener, err := providerOf(pattern)
 	if err != nil {
 		return listing{}, err
 	}
@@ -148,6 +145,14 @@ func list(ctx context.Context, pattern string, filter *ConsumedFilter, tables *t
 		err = fault.Permanentf("input %s holds no files%s", pattern, out.whyEmpty(tables.in.Where))
 	}
 	return out, err
+}
+
+// providerOf checks the name of an input, and returns its provider.
+func providerOf(name string) (provider.Opener, error) {
+	if err := pathname.Check("input", name); err != nil {
+		return nil, err
+	}
+	return provider.For("input", name)
 }
 
 // deduplicate returns the files in the order of their names, each under one name. If possible, that is not a symbolic

@@ -6,18 +6,20 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/base/files/fileref"
+	"fletch/internal/base/files/pathname"
 	"fletch/internal/base/files/provider"
 	"fletch/internal/base/files/tablecheck"
 )
 
-// ResolveTable is Resolve for a table's directory or metadata file. It decodes the percent escapes that other engines
-// put into such URLs, unless a table has the literal name. It turns a file URL into a path.
+// ResolveTable checks the name of a table's directory or metadata file. It returns it as an absolute path or as a URL
+// without the options of its store, and these options. It decodes the percent escapes that other engines put into such
+// URLs, unless a table has the literal name.
 func ResolveTable(ctx context.Context, name string) (bare, options string, err error) {
 	path, isFile := fileref.LocalPath(name)
 	if isFile {
 		name = path
 	}
-	if bare, options, err = Resolve(name); err != nil || !isFile && provider.SchemeOf(name) == "" {
+	if bare, options, err = resolve(name); err != nil || !isFile && provider.SchemeOf(name) == "" {
 		return bare, options, err
 	}
 	decoded := fileref.Unescape(bare)
@@ -30,7 +32,19 @@ func ResolveTable(ctx context.Context, name string) (bare, options string, err e
 	return decoded, options, nil
 }
 
-// mayBeTable reports whether the result of Resolve for a name may be a table's directory or metadata file.
+func resolve(name string) (bare, options string, err error) {
+	p, err := providerOf(name)
+	if err != nil {
+		return "", "", err
+	}
+	if b, ok := p.(browser); ok {
+		return b.Resolve(name)
+	}
+	bare, err = pathname.Absolute(name)
+	return bare, "", err
+}
+
+// mayBeTable reports whether the result of resolve for a name may be a table's directory or metadata file.
 func mayBeTable(ctx context.Context, name, bare string) (bool, error) {
 	tree, err := treeOf(name)
 	if tree == nil {

@@ -15,7 +15,7 @@ import (
 )
 
 // diskTree is the tablecheck.Tree of the file system.
-type diskTree struct{}
+type diskTree struct{ listedFiles }
 
 // EntriesAtOnce is how many entries of a directory are read together, like a page of a store.
 const EntriesAtOnce = 1000
@@ -61,13 +61,9 @@ func (diskTree) Walk(ctx context.Context, dir string, enough int) (files []table
 		return nil, errors.Is(err, errEnough), ListError(err)
 	}
 	for _, f := range w.files {
-		files = append(files, tablecheck.File{Name: f.Name, Size: f.Size})
+		files = append(files, tablecheck.File{Info: f.Info})
 	}
 	return files, false, nil
-}
-
-func (diskTree) Open(ctx context.Context, f tablecheck.File) (io.ReadCloser, error) {
-	return openListed(ctx, provider.Local{}, f)
 }
 
 // browser is a provider that can look at the objects around an input. Package object has the methods' contracts.
@@ -80,52 +76,38 @@ type browser interface {
 
 // providedTree is the tablecheck.Tree of a provider.
 type providedTree struct {
+	listedFiles
 	provider provider.Provider
 	pattern  string // any in the bucket, for its options
 	after    string // List may leave out the names up to this one
 }
 
 func (t providedTree) List(ctx context.Context, prefix string, enough int) (files []tablecheck.File, more bool, err error) {
-	var found []provider.Object
 	if b, ok := t.provider.(browser); ok {
-		found, more, err = b.Browse(ctx, t.pattern, prefix, t.after, enough)
-	} else {
-		var infos []provider.Info
-		infos, err = t.provider.List(ctx, prefix[:strings.LastIndexByte(prefix, '/')])
-		for _, info := range infos {
-			found = append(found, provider.Object{Info: info})
+		return b.Browse(ctx, t.pattern, prefix, t.after, enough)
+	}
+	infos, err := t.provider.List(ctx, prefix[:strings.LastIndexByte(prefix, '/')])
+	for _, info := range infos {
+		if strings.HasPrefix(info.Name, prefix) {
+			files = append(files, tablecheck.File{Info: info})
 		}
 	}
-	for _, o := range found {
-		if strings.HasPrefix(o.Name, prefix) {
-			files = append(files, tablecheck.File{Name: o.Name, Size: o.Size, Version: o.Version})
-		}
-	}
-	return files, more, err
+	return files, false, err
 }
 
 func (t providedTree) Walk(ctx context.Context, dir string, enough int) (files []tablecheck.File, more bool, err error) {
 	return t.List(ctx, dir, enough)
 }
 
-func (t providedTree) Open(ctx context.Context, f tablecheck.File) (io.ReadCloser, error) {
-	return openListed(ctx, t.provider, f)
-}
+// listedFiles reads the files of both trees, in the version and with the size that they were listed with.
+type listedFiles struct{}
 
-// openListed opens a file in the version and with the size that it was listed with.
-func openListed(ctx context.Context, opener provider.Opener, f tablecheck.File) (io.ReadCloser, error) {
-	var opened provider.File
-	var err error
-	if f.Version != "" {
-		opened, err = provider.OpenVersion(ctx, plan.FileRange{Path: f.Name, Length: f.Size, Size: f.Size, Stamp: f.Version})
-	} else {
-		opened, err = opener.Open(ctx, f.Name)
-	}
+func (listedFiles) Read(ctx context.Context, f tablecheck.File) ([]byte, error) {
+	opened, err := provider.OpenVersion(ctx, plan.FileRange{Path: f.Name, Length: f.Size, Size: f.Size, Stamp: f.Version})
 	if err != nil {
 		return nil, err
 	}
-	return struct {
-		io.Reader
-		io.Closer
-	}{io.NewSectionReader(opened, 0, f.Size), opened}, nil
+	text := make([]byte, f.Size)
+	_, err = io.ReadFull(io.NewSectionReader(opened, 0, f.Size), text)
+	return text, errors.Join(err, opened.Close())
 }

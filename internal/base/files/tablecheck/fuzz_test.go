@@ -3,7 +3,6 @@ package tablecheck_test
 import (
 	"context"
 	"errors"
-	"io"
 	"strings"
 	"testing"
 
@@ -25,9 +24,9 @@ func (f files) Walk(ctx context.Context, dir string, enough int) ([]tablecheck.F
 	return f.List(ctx, dir, enough)
 }
 
-// Open implements tablecheck.Tree.
-func (f files) Open(_ context.Context, file tablecheck.File) (io.ReadCloser, error) {
-	return io.NopCloser(strings.NewReader(f[file.Name])), nil
+// Read implements tablecheck.Tree.
+func (f files) Read(_ context.Context, file tablecheck.File) ([]byte, error) {
+	return []byte(f[file.Name]), nil
 }
 
 // FuzzMetadata gives each format any file of metadata. The table is then accepted or refused, and nothing else happens.

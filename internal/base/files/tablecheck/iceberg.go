@@ -67,7 +67,7 @@ func readMetadata(ctx context.Context, tree Tree, f File) ([]byte, error) {
 	if f.Size > maxJSONBytes {
 		return nil, unprovenf("%s can't be read: %w", f.Name, errTooLarge)
 	}
-	text, err := readFile(ctx, tree, f)
+	text, err := tree.Read(ctx, f)
 	if err != nil || !content.IsGzip(text) {
 		return text, err
 	}

@@ -182,7 +182,7 @@ func (c *Checker) prove(ctx context.Context, in *Input, t *table, data []File) e
 }
 
 // snapshotOf returns the live files of a table. Snapshots are large, so it keeps few. But any two fit, because a table that is reached through a
-// symbolic link is checked under two roots by turns.
+// symbolic link is checked under two roots alternately.
 func (c *Checker) snapshotOf(ctx context.Context, t *table) (snapshot, error) {
 	if live, ok := c.live[t.root]; ok {
 		return live, nil

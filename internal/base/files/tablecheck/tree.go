@@ -5,19 +5,16 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"io"
 	"slices"
 	"strings"
 
 	"golang.org/x/sync/errgroup"
+
+	"fletch/internal/base/files/provider"
 )
 
 // File is a file in a Tree.
-type File struct {
-	Name    string
-	Size    int64
-	Version string // opaque to all but the Tree
-}
+type File = provider.Object
 
 // Tree is a file system or a store. Several goroutines may use it. An error that another try would not fix, such as a refused permission, has
 // the class User or Permanent.
@@ -27,8 +24,8 @@ type Tree interface {
 	List(ctx context.Context, prefix string, enough int) (files []File, more bool, err error)
 	// Walk is like List, for all files below a directory. It may leave out those that an input would leave out.
 	Walk(ctx context.Context, dir string, enough int) (files []File, more bool, err error)
-	// Open opens a file. The caller closes it.
-	Open(ctx context.Context, f File) (io.ReadCloser, error)
+	// Read returns the content of a file whose size the caller has checked.
+	Read(ctx context.Context, f File) ([]byte, error)
 }
 
 // The limits for one table. They keep its memory below some hundred MiB, and the time within what a listing may take.
@@ -51,17 +48,6 @@ func listAll(ctx context.Context, tree Tree, dir string) ([]File, error) {
 	return slices.DeleteFunc(files, func(f File) bool { return strings.Contains(f.Name[len(dir):], "/") }), err
 }
 
-// readFile returns the content of a file whose size the caller has checked.
-func readFile(ctx context.Context, tree Tree, f File) ([]byte, error) {
-	r, err := tree.Open(ctx, f)
-	if err != nil {
-		return nil, err
-	}
-	text := make([]byte, f.Size)
-	_, err = io.ReadFull(r, text)
-	return text, errors.Join(err, r.Close())
-}
-
 // replay calls apply with the content of each file of a log, in their order.
 func replay(ctx context.Context, tree Tree, log []File, apply func(text []byte) error) error {
 	var total int64
@@ -76,7 +62,7 @@ func replay(ctx context.Context, tree Tree, log []File, apply func(text []byte) 
 		var g errgroup.Group
 		for i, f := range some {
 			g.Go(func() (err error) {
-				texts[i], err = readFile(ctx, tree, f)
+				texts[i], err = tree.Read(ctx, f)
 				return err
 			})
 		}
