@@ -279,8 +279,8 @@ var table = []file{
 	{"internal/base/files/object/upload.go", []safeguard{
 		{"a part that is committed after the end of its job", `return «held()»`, "nil", "TestLateAttempt"},
 	}},
-	{"internal/driver/commit/dirclient/turn.go", []safeguard{
-		{"another writer's turn", `alone := «slices.Equal(turns, []string{id})»`, "true", "TestStalledWriter"},
+	{"internal/driver/commit/dirclient/lock.go", []safeguard{
+		{"another writer's lock", `alone := «slices.Equal(locks, []string{id})»`, "true", "TestStalledWriter"},
 		{"a file that NFS has hidden", `«has(stoppedName)» && has(backupName)`, "false", "TestHalfOfARename"},
 	}},
 	{"internal/driver/commit/dirclient/read.go", []safeguard{

@@ -24,8 +24,8 @@ const (
 	TombstonePrefix = ReservationName + "-late-"
 	// UploadsName is a directory with unfinished files. Only a file system has it.
 	UploadsName = ".uploads"
-	// TurnsName is the same for conditional writes that are under way.
-	TurnsName = ".turns"
+	// LocksName is the same for conditional writes that are under way.
+	LocksName = ".turns"
 	// MadeName is an empty directory. It says that a job has made the output's directory, and not the user.
 	MadeName = ".made"
 	// ReplacesName is an empty file among a job's records, on a file system. It says that the job replaces the output,
@@ -57,7 +57,7 @@ func IsRecordsName(name string) bool { return recordsForm.MatchString(name) }
 func IsStagedName(name string) bool {
 	_, _, isTombstone := ParseTombstone(name)
 	return isTombstone || IsRecordsName(name) ||
-		slices.Contains([]string{ReservationName, UploadsName, TurnsName, MadeName}, name)
+		slices.Contains([]string{ReservationName, UploadsName, LocksName, MadeName}, name)
 }
 
 // Reservation is what readers need to know about the job that is writing an output.

@@ -58,7 +58,7 @@ func reservedByManifest(jobID, path string) (ManifestOutput, error) {
 		return nil, localfs.OfMachine(fmt.Errorf("output %s: %w", path, err))
 	}
 	mayBeReserved := func(e fs.DirEntry) bool { // the reservation itself may be hidden
-		return e.Name() == manifest.ReservationName || manifest.IsRecordsName(e.Name()) || e.Name() == manifest.TurnsName
+		return e.Name() == manifest.ReservationName || manifest.IsRecordsName(e.Name()) || e.Name() == manifest.LocksName
 	}
 	if !slices.ContainsFunc(entries, mayBeReserved) {
 		return nil, nil

@@ -2,15 +2,16 @@
 // A key is a path in the directory, and an object is an ordinary file. Importing the package makes
 // sink.CommitByManifest work. It knows files, not commits: see docs/format/output-store.md#on-a-file-system.
 //
-// It takes no locks, because a stalled holder would block all others, and NFS may grant one to two machines.
+// It uses no flock, because a stalled holder would block all others, and NFS may grant one to two machines.
 // Invariants:
 //
 //  1. A file gets its name only when it is complete and synced: by a link if the name is free, and otherwise by a
-//     rename. Only one conditional write or rename has its turn at a time: see turn.go.
+//     rename. Only one conditional write or rename holds the lock at a time: see lock.go.
 //  2. What a method reports is durable. So reads sync directories too: the writer may have died before its own sync.
 //     On macOS, only Stat and conditional writes flush the drive.
 //  3. A name is looked up only after its directories were opened and revalidated, so that no cache answers.
-//  4. Any process may remove an empty directory, a draft or a turn at any time. Whoever needed it starts again.
+//  4. Any process may remove an empty directory, a draft or a lock directory at any time. Whoever needed it starts
+//     again.
 package dirclient
 
 import (
@@ -46,7 +47,7 @@ type Client struct {
 	root    string
 	staging string // has the next two
 	uploads string
-	turns   string
+	locks   string
 
 	otherOutputs []string // as in plan.Location
 
@@ -62,7 +63,7 @@ func New(dir string) *Client {
 		root:    root,
 		staging: staging,
 		uploads: filepath.Join(staging, manifest.UploadsName),
-		turns:   filepath.Join(staging, manifest.TurnsName),
+		locks:   filepath.Join(staging, manifest.LocksName),
 	}
 }
 

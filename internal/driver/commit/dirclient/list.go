@@ -56,7 +56,7 @@ func (c *Client) list(ctx context.Context, found []object.Object, key, start str
 		case !strings.HasPrefix(e.Name(), start), vfs.IsHidden(e.Name()):
 		case !e.IsDir():
 			found, err = c.appendFile(found, dir, e, below)
-		case c.path(below) != c.uploads && c.path(below) != c.turns:
+		case c.path(below) != c.uploads && c.path(below) != c.locks:
 			found, err = c.list(ctx, found, below+"/", "")
 		}
 		if err != nil {

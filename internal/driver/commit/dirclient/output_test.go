@@ -314,7 +314,7 @@ func TestUnfitFileSystems(t *testing.T) {
 	}
 }
 
-// BenchmarkAppend appends one part beside 100,000 others, with both protocols by turns.
+// BenchmarkAppend appends one part beside 100,000 others, with both protocols alternately.
 func BenchmarkAppend(b *testing.B) {
 	out := filepath.Join(b.TempDir(), "out")
 	must(b, os.MkdirAll(out+"/k=1", 0o777))

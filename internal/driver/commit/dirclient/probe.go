@@ -28,11 +28,11 @@ func unfit(lack string, cause error) error {
 // Probe implements object.FileClient.
 func (c *Client) Probe(ctx context.Context) error {
 	defer c.tidy()
-	return persist(ctx, func() error { return c.inTurn(ctx, probe) })
+	return persist(ctx, func() error { return c.withLock(ctx, probe) })
 }
 
 // checkMount refuses the mounts that are known to hide the changes of other machines, which no probe can observe. Each
-// client checks before it lists, deletes or takes a turn, because any machine may commit or abort a job.
+// client checks before it lists, deletes or takes the lock, because any machine may commit or abort a job.
 func (c *Client) checkMount() error {
 	if c.mountFits.Load() {
 		return nil
@@ -60,9 +60,9 @@ func cachingOption(m vfs.Mount) string {
 // which 0x02 (metadata), 0x08 (loose) and 0x80 (fscache) hide changes.
 var cachingForm = regexp.MustCompile(`^(nocto|(cache=)?(loose|fscache)|cache=(0x)?([236-9a-f]|8[0-9a-f]))$`)
 
-// probe checks in a turn that a link never replaces a file, and that a rename does.
-func probe(turn string) error {
-	a, b, c := filepath.Join(turn, "a"), filepath.Join(turn, "b"), filepath.Join(turn, "c")
+// probe checks in a lock directory that a link never replaces a file, and that a rename does.
+func probe(lock string) error {
+	a, b, c := filepath.Join(lock, "a"), filepath.Join(lock, "b"), filepath.Join(lock, "c")
 	if err := errors.Join(vfs.WriteFile(a, []byte("a"), 0o600), vfs.WriteFile(b, []byte("bb"), 0o600)); err != nil {
 		return err
 	}
@@ -78,7 +78,7 @@ func probe(turn string) error {
 		return err
 	}
 	if string(kept) != "a" || linked == nil {
-		return unlessEnded(a, unfit("lets a hard link take the name of another file", nil))
+		return unlessBroken(a, unfit("lets a hard link take the name of another file", nil))
 	}
 	if err := vfs.Rename(b, c, vfs.Replace); errors.Is(err, fs.ErrExist) || errors.Is(err, errors.ErrUnsupported) {
 		return unfit("can't replace a file by a rename", err)
@@ -92,8 +92,8 @@ func probe(turn string) error {
 	return err
 }
 
-// unlessEnded returns a verdict, unless another process is emptying the turn. That begins with its first file.
-func unlessEnded(first string, verdict error) error {
+// unlessBroken returns a verdict, unless another process is breaking the lock. That begins with its first file.
+func unlessBroken(first string, verdict error) error {
 	if _, err := vfs.Lstat(first); err != nil {
 		return err
 	}

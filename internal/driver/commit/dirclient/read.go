@@ -77,7 +77,7 @@ func (c *Client) openCached(key string) (vfs.File, object.Object, error) {
 	return f, is, nil
 }
 
-// looks is how often a file must be missing before Stat believes it. It may only be hidden during a turn.
+// looks is how often a file must be missing before Stat believes it. It may only be hidden while the lock is held.
 const looks = 3
 
 // Stat implements object.Client.

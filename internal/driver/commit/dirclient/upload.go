@@ -154,5 +154,5 @@ func (c *Client) Abandon(ctx context.Context, key, id string) error {
 	if err := persist(ctx, func() error { return c.remove(filepath.Dir(path), path) }); err != nil {
 		return err
 	}
-	return c.Settle(ctx) // a stalled Complete may have a link to the file in its turn
+	return c.Settle(ctx) // a stalled Complete may have a link to the file in its lock directory
 }

@@ -42,10 +42,10 @@ func (c *Client) Settle(ctx context.Context) error {
 		return err
 	}
 	return persist(ctx, func() error {
-		if err := c.refresh(c.turns); err != nil {
+		if err := c.refresh(c.locks); err != nil {
 			return err
 		}
-		return c.outlastTurns(ctx)
+		return c.outlastLocks(ctx)
 	})
 }
 
@@ -79,12 +79,12 @@ func (c *Client) writeDraft(key string, content []byte, when object.Condition) (
 func (c *Client) install(ctx context.Context, file, key string, when object.Condition) error {
 	path, err := c.path(key), fs.ErrExist
 	sync := c.sync
-	if when == (object.Condition{}) { // most keys are new, and need no turn
+	if when == (object.Condition{}) { // most keys are new, and need no lock
 		sync = c.syncToDrive
 		err = c.linkFree(file, path)
 	}
 	if errors.Is(err, fs.ErrExist) {
-		err = c.inTurn(ctx, func(turn string) error { return c.installFrom(turn, file, key, when) })
+		err = c.withLock(ctx, func(lock string) error { return c.installFrom(lock, file, key, when) })
 	}
 	if object.Ignore(err, object.ErrChanged) == nil {
 		if err := sync(filepath.Dir(path)); err != nil {
@@ -94,9 +94,9 @@ func (c *Client) install(ctx context.Context, file, key string, when object.Cond
 	return err
 }
 
-// installFrom is install in a turn.
-func (c *Client) installFrom(turn, file, key string, when object.Condition) error {
-	next := filepath.Join(turn, nextName)
+// installFrom is install under the lock.
+func (c *Client) installFrom(lock, file, key string, when object.Condition) error {
+	next := filepath.Join(lock, nextName)
 	// Only this call makes the name, so it exists if NFS has repeated the request.
 	if err := link(file, next); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
@@ -110,7 +110,7 @@ func (c *Client) installFrom(turn, file, key string, when object.Condition) erro
 	} else if when.Absent {
 		return object.ErrChanged
 	}
-	if err := c.backUp(turn, key); err != nil {
+	if err := c.backUp(lock, key); err != nil {
 		return err
 	}
 	return inDoubt(vfs.Rename(next, c.path(key), vfs.Replace))
@@ -165,17 +165,17 @@ func (c *Client) check(key, version string) error {
 
 // DeleteVersion implements object.Client.
 func (c *Client) DeleteVersion(ctx context.Context, key, version string) error {
-	if is, err := c.Stat(ctx, key); err != nil || is.Version != version { // then it need not disturb other turns
+	if is, err := c.Stat(ctx, key); err != nil || is.Version != version { // then it need not take the lock
 		return object.Ignore(err, object.ErrNotFound)
 	}
 	path := c.path(key)
 	defer c.tidy()
 	return persist(ctx, func() error {
-		err := c.inTurn(ctx, func(turn string) error {
+		err := c.withLock(ctx, func(lock string) error {
 			if err := c.check(key, version); err != nil {
 				return err
 			}
-			return vfs.Rename(path, filepath.Join(turn, deletedName), vfs.Replace)
+			return vfs.Rename(path, filepath.Join(lock, deletedName), vfs.Replace)
 		})
 		if err = object.Ignore(err, object.ErrChanged); err != nil {
 			return err
@@ -185,7 +185,7 @@ func (c *Client) DeleteVersion(ctx context.Context, key, version string) error {
 	})
 }
 
-// Delete implements object.Client. It takes no turn, so a conditional Put that overlaps it may bring the key back. The
+// Delete implements object.Client. It takes no lock, so a conditional Put that overlaps it may bring the key back. The
 // protocol lets that happen only to a lease, and looks for those again after it has deleted the reservation.
 func (c *Client) Delete(ctx context.Context, keys ...string) error {
 	byDir := map[string][]string{}
@@ -193,7 +193,7 @@ func (c *Client) Delete(ctx context.Context, keys ...string) error {
 		path := c.path(key)
 		byDir[filepath.Dir(path)] = append(byDir[filepath.Dir(path)], path)
 	}
-	if err := c.Settle(ctx); err != nil { // or the end of a dead process's turn could restore a key
+	if err := c.Settle(ctx); err != nil { // or breaking a dead process's lock could restore a key
 		return err
 	}
 	defer c.tidy()
