@@ -55,6 +55,8 @@ func (s *script) fileEvent(verb, path string, words []string) error {
 	case "write": // FILE LINE...
 		text := strings.Join(append(words, ""), "\n")
 		return errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600))
+	case "mkdir":
+		return os.MkdirAll(path, 0o700)
 	case "xz-trees":
 		return os.WriteFile(path, must(base64.StdEncoding.DecodeString(xzTrees)), 0o600)
 	case "erase", "damage": // the first file that matches

@@ -67,6 +67,7 @@ type listedSource struct {
 // List lists the files of the sources that stages read, and gathers the evidence about those that may be new.
 func List(ctx context.Context, g *plan.Graph, stages []plan.Stage, scope Scope) (_ *Listing, err error) {
 	l := &Listing{graph: g, tracked: trackedFiles{scope: scope, Run: scope.Run}}
+	l.tracked.mayBeEmpty = scope.Loads && !slices.ContainsFunc(g.Sinks(), (*plan.Node).Replaces)
 	var seen, whole []*plan.Node
 	for i := range stages {
 		n := &g.Nodes[stages[i].Root]
@@ -82,7 +83,7 @@ func List(ctx context.Context, g *plan.Graph, stages []plan.Stage, scope Scope) 
 		seen = append(seen, n)
 	}
 	l.whole, err = listing.Each(whole, listing.MaxListings, func(n *plan.Node) (*listedSource, error) {
-		s, err := selectAll(ctx, n)
+		s, err := selectAll(ctx, n, false)
 		return &listedSource{n, s}, ofSource(n, err)
 	})
 	if err != nil || len(l.tracked.sources) == 0 {
@@ -95,12 +96,17 @@ func List(ctx context.Context, g *plan.Graph, stages []plan.Stage, scope Scope) 
 	return l, l.tracked.list(ctx)
 }
 
-// selectAll lists all files of a source. A source of new files may have none.
-func selectAll(ctx context.Context, n *plan.Node) (listing.Selection, error) {
-	if n.Source.OnlyNew {
-		return listing.Select(ctx, n.Source, n.Op, listing.KeepAll())
+// selectAll lists all files of a source. A source of new files may have none. With mayBeEmpty, another source may name
+// an empty directory.
+func selectAll(ctx context.Context, n *plan.Node, mayBeEmpty bool) (listing.Selection, error) {
+	in := *n.Source
+	if in.OnlyNew {
+		return listing.Select(ctx, &in, n.Op, listing.KeepAll())
 	}
-	return listing.Select(ctx, n.Source, n.Op, nil)
+	if mayBeEmpty {
+		in.Patterns = slices.DeleteFunc(slices.Clone(in.Patterns), listing.IsEmptyDirectory)
+	}
+	return listing.Select(ctx, &in, n.Op, nil)
 }
 
 func ofSource(n *plan.Node, err error) error {

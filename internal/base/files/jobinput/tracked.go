@@ -22,6 +22,9 @@ type trackedFiles struct {
 	positions []*ledger.Position        // by output
 	upstream  map[string]*ledger.Ledger // of the directories that may have the files as parts
 
+	// mayBeEmpty says that the run is a named load that replaces no output, so a night without files loses no rows.
+	mayBeEmpty bool
+
 	listed     []listedFile // corresponds to Files
 	byKey      map[consumed.Key]int
 	hasRecords map[string]bool // by a hash of the text
@@ -158,7 +161,7 @@ func (t *trackedFiles) needsConsumed() bool {
 
 func (t *trackedFiles) listSource(ctx context.Context, s *listedSource, again bool) (err error) {
 	if t.needsConsumed() {
-		s.Selection, err = selectAll(ctx, s.node)
+		s.Selection, err = selectAll(ctx, s.node, t.mayBeEmpty)
 		return cmp.Or(err, t.add(s, again))
 	}
 	var lists []*consumed.List
