@@ -65,13 +65,8 @@ func (p *prepared) openStdin(ctx context.Context) error {
 
 // checkFiles finds a missing input or an existing output before standard input is consumed, which may take long and can't be repeated.
 func (p *prepared) checkFiles(ctx context.Context, stages []plan.Stage) error {
-	if _, err := p.steps.KeepTime(ctx); err != nil { // the listing repeats its warnings
+	if err := p.steps.CheckEarlierRuns(ctx); err != nil || p.graph.Exclusive() { // then the outputs may be there already
 		return err
-	}
-	if p.graph.Checkpoints != nil || p.graph.KeepsRecord() {
-		if err := p.steps.CheckEarlierRuns(ctx); err != nil || p.graph.Exclusive() { // then the outputs may be there already
-			return err
-		}
 	}
 	others := plan.Graph{Job: p.graph.Job, Nodes: slices.Clone(p.graph.Nodes), Adopt: p.graph.Adopt, SplitBytes: p.graph.SplitBytes, Run: &plan.RunSpec{Lease: p.config.Lease}}
 	for i := range others.Nodes {

@@ -86,7 +86,7 @@ var table = []file{
 		{"a decision after the listing", `if «Decisions(r.Graph, c.Runs, t) != t.Seen» ||`, "false", "TestDecisionAfterTheListing"},
 		{"the removal of decided data", `if i >= 0 && «o.protected()» {`, "false", "local.TestLaterRunCompletesTheCommit"},
 		{"a run that another command has completed", `|| «r.Graph.Run.Finishes» && mine.Name`, "false", "local.TestRetryOfARunThatAnotherCommandHasCompleted"},
-		{"a complete run with leftovers", `r.Holder = nil; «r.Name != ""» ||`, "true", "local.TestResumeAfterAFailedCleanup"},
+		{"a complete run with leftovers", `if «mine.Name == ""» && !mine.Stays`, "false", "local.TestResumeAfterAFailedCleanup"},
 	}},
 	{"internal/driver/commit/runs/try.go", []safeguard{
 		{"a second try beside a live one", `if «h == nil» ||`, "true", "TestTakeoverEndsTheOldHoldersSay"},

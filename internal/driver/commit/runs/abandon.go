@@ -34,10 +34,8 @@ func (s Snapshot) Seize(ctx context.Context, seen *Run, process string) error {
 // Abandon gives up the commits of the run that the job holds. The caller then calls Release. What
 // is still staged is removed by the next job that has that output.
 func (r Record) Abandon(ctx context.Context) error {
-	return r.hold(ctx, func(_ *content, mine *Run) {
-		for i, o := range mine.Outputs {
-			mine.Outputs[i] = o.bare(Begun)
-		}
+	return r.hold(ctx, func(mine *Run) {
+		mine.withdraw()
 		mine.Stays, mine.Repair = false, ""
 	})
 }

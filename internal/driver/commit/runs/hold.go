@@ -33,8 +33,8 @@ func (r Record) Claim(ctx context.Context, t Try, files Files, own []Output, pro
 		left = nil
 		for _, run := range c.Runs {
 			for _, o := range run.Outputs {
-				isOwn := slices.ContainsFunc(own, func(mine Output) bool { return mine.ID == o.ID })
-				if (run.Holder == nil || run.Holder.Job == r.Job) && !o.protected() && !isOwn && sinks[o.Key] != nil {
+				isLeftover := !o.protected() && indexOf(own, o.ID) < 0
+				if isLeftover && sinks[o.Key] != nil && (run.Holder == nil || run.Holder.Job == r.Job) {
 					left = append(left, o)
 				}
 			}
@@ -60,7 +60,7 @@ func (r Record) Note(ctx context.Context, t Try) error {
 }
 
 func (r Record) claim(c *content, t Try, files Files, own []Output, process string) error {
-	if mistaken := c.find(func(run *Run) bool { return t.Corrects != nil && run.Identity == *t.Corrects }); mistaken != nil {
+	if mistaken := c.find(t.corrects); mistaken != nil {
 		c.absorbTries(mistaken, t)
 		mistaken.Identity = t.Run
 	}
@@ -68,7 +68,7 @@ func (r Record) claim(c *content, t Try, files Files, own []Output, process stri
 	if err := CheckIdle(r.Graph, c.Runs, t.Dead, mine); err != nil {
 		return err
 	}
-	sameCommand := c.find(func(run *Run) bool { return run.Name != "" && run.Name == t.Run.Name && run.Args == t.Run.Args })
+	sameCommand := c.find(func(run *Run) bool { return run.Name != "" && t.hasCommandOf(run) })
 	if Decisions(r.Graph, c.Runs, t) != t.Seen || sameCommand != nil && sameCommand != mine {
 		return ErrOutdated
 	}
@@ -85,13 +85,14 @@ func (r Record) claim(c *content, t Try, files Files, own []Output, process stri
 	if r.Graph.Repair() != "" || !mine.IsPending() {
 		mine.Repair = r.Graph.Repair()
 	}
-	if mine.Unlisted = false; mine.Follows == nil {
+	if mine.Follows == nil {
 		mine.Follows = t.Follows
 	}
 	mine.Stays = len(t.Overtaken) > 0 || r.Graph.Run.Finishes && mine.Name == "" && !r.Graph.OnlyNew()
 	mine.Holder = &holder{Job: r.Job, Lease: lease.New(r.Graph.Run.Lease, process), Exclusive: r.Graph.Exclusive()}
-	mine.Outputs = slices.DeleteFunc(mine.Outputs, func(o Output) bool { return slices.ContainsFunc(own, func(n Output) bool { return n.ID == o.ID }) })
-	mine.Outputs, mine.Stranded = append(mine.Outputs, own...), false
+	mine.Outputs = slices.DeleteFunc(mine.Outputs, func(o Output) bool { return indexOf(own, o.ID) >= 0 })
+	mine.Outputs = append(mine.Outputs, own...)
+	mine.Unlisted, mine.Stranded = false, false
 	c.strand(r.Graph)
 	return nil
 }
@@ -100,7 +101,7 @@ func (r Record) claim(c *content, t Try, files Files, own []Output, process stri
 func (c *content) absorbTries(run *Run, t Try) {
 	c.Runs = slices.DeleteFunc(c.Runs, func(other *Run) bool {
 		idle := other.Holder == nil || slices.Contains(t.Dead, other.Holder.Job)
-		if other == run || other.Name != t.Run.Name || other.Args != t.Run.Args || !idle || other.IsDecided() {
+		if other == run || !t.hasCommandOf(other) || !idle || other.IsDecided() {
 			return false
 		}
 		run.Outputs = append(run.Outputs, other.Outputs...)
@@ -144,81 +145,71 @@ func (c *content) forget(cleaned []Output) {
 		unfinished := r.Holder != nil || r.Has(Decided, Committing, Refused, Lost)
 		complete := !unfinished && !r.Stays && r.Has(Published)
 		r.Outputs = slices.DeleteFunc(r.Outputs, func(o Output) bool {
-			return (o.State == Begun || complete) && slices.ContainsFunc(cleaned, func(x Output) bool { return x.ID == o.ID })
+			return (o.State == Begun || complete) && indexOf(cleaned, o.ID) >= 0
 		})
 		if unfinished {
 			continue
 		}
 		r.Inputs = nil
-		if idle++; len(r.Outputs) == 0 && (r.Name == "" || complete) || idle > maxRuns && !r.Has(Begun) {
+		idle++
+		isOver := len(r.Outputs) == 0 && (r.Name == "" || complete)
+		if isOver || idle > maxRuns && !r.Has(Begun) {
 			c.Runs = slices.Delete(c.Runs, i, i+1)
 		}
 	}
 }
 
 // hold changes the run that the job holds.
-func (r Record) hold(ctx context.Context, change func(*content, *Run)) error {
+func (r Record) hold(ctx context.Context, change func(*Run)) error {
 	return r.update(ctx, func(c *content) error {
 		mine := c.held(r.Job)
 		if mine == nil {
-			return fault.Permanentf("%w, because this one has not renewed its lease in %s: repeat the command to see the run's result", ErrNotHeld, r.Store)
+			return fault.Permanentf("%w, because this one has not renewed its lease in %s: "+
+				"repeat the command to see the run's result", ErrNotHeld, r.Store)
 		}
-		change(c, mine)
+		change(mine)
 		return nil
 	})
 }
 
 // Decide records the decision to commit some outputs, unless it is recorded. It returns all decided outputs of the run.
 func (r Record) Decide(ctx context.Context, own []Output) (decided []Output, err error) {
-	err = r.hold(ctx, func(_ *content, mine *Run) {
+	err = r.hold(ctx, func(mine *Run) {
 		for _, o := range own {
-			if i := slices.IndexFunc(mine.Outputs, func(was Output) bool { return was.ID == o.ID && was.State == Begun }); i >= 0 {
-				o.State, o.Code = Decided, r.Graph.Run.Code
-				if mine.Inputs == nil || bytes.Equal(mine.Inputs, o.Inputs) {
-					mine.Inputs, o.Inputs = o.Inputs, nil
-				}
-				mine.Outputs[i] = o
-				mine.Outputs = slices.DeleteFunc(mine.Outputs, func(was Output) bool { return was.Key == o.Key && (was.State == Lost || was.State == Published) })
+			if !mine.HasBegun(o.ID) {
+				continue
 			}
-		}
-		decided = slices.DeleteFunc(slices.Clone(mine.Outputs), func(o Output) bool { return o.State == Begun })
-		for i := range decided {
-			if decided[i].Inputs == nil {
-				decided[i].Inputs = mine.Inputs
+			o.State, o.Code = Decided, r.Graph.Run.Code
+			if mine.Inputs == nil || bytes.Equal(mine.Inputs, o.Inputs) {
+				mine.Inputs, o.Inputs = o.Inputs, nil
 			}
+			mine.Outputs[indexOf(mine.Outputs, o.ID)] = o
+			mine.Outputs = slices.DeleteFunc(mine.Outputs, func(was Output) bool {
+				return was.Key == o.Key && (was.State == Lost || was.State == Published)
+			})
 		}
+		decided = mine.Decided()
 	})
 	return decided, err
 }
 
 // Mark changes the state of a decided output. One that is published stays so.
 func (r Record) Mark(ctx context.Context, id string, state State) error {
-	return r.hold(ctx, func(_ *content, mine *Run) {
-		for i, o := range mine.Outputs {
-			if o.ID != id || !o.Pending() {
-				continue
-			}
-			if mine.Outputs[i].State = state; state == Published {
-				mine.Outputs[i] = o.bare(Published)
-			}
+	return r.hold(ctx, func(mine *Run) {
+		switch i := indexOf(mine.Outputs, id); {
+		case i < 0 || !mine.Outputs[i].Pending():
+		case state == Published:
+			mine.Outputs[i] = mine.Outputs[i].bare(Published)
+		default:
+			mine.Outputs[i].State = state
 		}
 	})
 }
 
-// Undecided reports whether the job holds its run, and has begun some outputs without deciding them.
-func (r Record) Undecided(ctx context.Context, own []Output) (undecided, held bool, err error) {
+// Held returns the run that the job holds, or nil.
+func (r Record) Held(ctx context.Context) (*Run, error) {
 	c, _, err := r.load(ctx)
-	mine := c.held(r.Job)
-	return mine != nil && len(own) > 0 && slices.ContainsFunc(mine.Outputs, func(o Output) bool { return o.ID == own[0].ID && o.State == Begun }), mine != nil, err
-}
-
-// Decided returns the decided outputs of the run that the job holds, if any.
-func (r Record) Decided(ctx context.Context) ([]Output, error) {
-	c, _, err := r.load(ctx)
-	if mine := c.held(r.Job); mine != nil {
-		return slices.DeleteFunc(mine.Outputs, func(o Output) bool { return o.State == Begun }), err
-	}
-	return nil, err
+	return c.held(r.Job), err
 }
 
 // Finished reports whether the record no longer has the run of a try, and no other run is going on.
@@ -235,12 +226,10 @@ func (r Record) Removable(ctx context.Context, own []Output, recorded bool) ([]O
 		return nil, err
 	}
 	sinks := Sinks(r.Graph)
-	removable := slices.DeleteFunc(slices.Clone(own), func(mine Output) bool {
-		return recorded && !slices.ContainsFunc(c.Runs, func(run *Run) bool { return run.HasStaged(mine.ID) })
-	})
+	removable := slices.DeleteFunc(slices.Clone(own), func(o Output) bool { return recorded && !c.HasStaged(o.ID) })
 	for _, run := range c.Runs {
 		for _, o := range run.Outputs {
-			i := slices.IndexFunc(removable, func(mine Output) bool { return mine.ID == o.ID })
+			i := indexOf(removable, o.ID)
 			if i >= 0 && o.protected() {
 				removable = slices.Delete(removable, i, i+1)
 			} else if i < 0 && !o.protected() && run == c.held(r.Job) && sinks[o.Key] != nil {
@@ -252,53 +241,43 @@ func (r Record) Removable(ctx context.Context, own []Output, recorded bool) ([]O
 }
 
 // Withdraw gives up the decision of the job's run. None of its outputs may have been committed.
-func (r Record) Withdraw(ctx context.Context) error {
-	return r.hold(ctx, func(_ *content, mine *Run) {
-		for i, o := range mine.Outputs {
-			mine.Outputs[i] = o.bare(Begun)
-		}
-	})
-}
+func (r Record) Withdraw(ctx context.Context) error { return r.hold(ctx, (*Run).withdraw) }
 
-// Release ends the job's hold on its run. cleaned are the outputs for which nothing is staged any more. superseded has the labels of the failed runs
-// whose outputs the job has replaced.
+// Release ends the job's hold on its run. cleaned are the outputs for which nothing is staged any more. superseded has
+// the labels of the failed runs whose outputs the job has replaced.
 func (r Record) Release(ctx context.Context, succeeded bool, cleaned []Output, superseded []string) error {
 	// Before the record, in case of a crash, and after it, in case of a renewal.
 	if err := r.endLease(ctx, r.Job); err != nil {
 		return err
 	}
+	isSuperseded := func(run *Run) bool {
+		hasSameOutputs := slices.Equal(run.Sinks, SinkKeys(r.Graph))
+		return run.Holder == nil && hasSameOutputs && slices.Contains(superseded, run.Label(r.Graph.Job))
+	}
 	empty := false
 	err := r.update(ctx, func(c *content) error {
 		mine := c.held(r.Job)
 		if mine != nil {
-			mine.release()
-		}
-		if mine != nil && succeeded {
-			c.strand(r.Graph)
+			mine.Holder = nil
+			// What is left of a complete run without a name is garbage: the next command is a new run, even with --resume.
+			if mine.Name == "" && !mine.Stays && !mine.IsPending() {
+				mine.withdraw()
+			}
+			if succeeded {
+				c.strand(r.Graph)
+			}
 		}
 		c.forget(cleaned)
 		c.Runs = slices.DeleteFunc(c.Runs, func(run *Run) bool {
-			over := run == mine && !run.Stays || run.Holder == nil && slices.Equal(run.Sinks, SinkKeys(r.Graph)) && slices.Contains(superseded, run.Label(r.Graph.Job))
-			return succeeded && over && len(run.Outputs) == 0
+			isOver := run == mine && !run.Stays || isSuperseded(run)
+			return succeeded && isOver && len(run.Outputs) == 0
 		})
-		empty = c.isEmpty()
+		empty = len(c.Runs) == 0
 		return nil
 	})
-	if err = errors.Join(err, r.endLease(ctx, r.Job)); err == nil && empty {
-		if folder, ok := r.Store.(provider.Folder); ok {
-			return folder.Remove(ctx, prefix)
-		}
+	err = errors.Join(err, r.endLease(ctx, r.Job))
+	if folder, isFolder := r.Store.(provider.Folder); isFolder && err == nil && empty {
+		return folder.Remove(ctx, prefix)
 	}
 	return err
-}
-
-// release removes the holder. What the clean-up of a complete run without a name has left is only garbage: the next command is a new run, even
-// with --resume.
-func (r *Run) release() {
-	if r.Holder = nil; r.Name != "" || r.Stays || r.IsPending() {
-		return
-	}
-	for i, o := range r.Outputs {
-		r.Outputs[i] = o.bare(Begun)
-	}
 }

@@ -27,21 +27,19 @@ func (r Record) Renew(ctx context.Context) error {
 	if len(old) > 0 {
 		return ignoreConflict(r.Store.Swap(ctx, key, old, []byte(rand.Text())))
 	}
-	// The first renewal creates the key. It looks before and after, because nothing else would remove it once the job has ended.
-	for _, create := range []bool{true, false} {
-		c, _, err := r.load(ctx)
-		switch {
-		case err != nil:
+	// The first renewal creates the key. It looks before and after, because nothing else would remove it once the job has
+	// ended.
+	held, err := r.Held(ctx)
+	if held != nil {
+		if err := ignoreConflict(r.Store.Swap(ctx, key, nil, []byte(rand.Text()))); err != nil {
 			return err
-		case c.held(r.Job) == nil:
-			return r.endLease(ctx, r.Job)
-		case create:
-			if err := ignoreConflict(r.Store.Swap(ctx, key, nil, []byte(rand.Text()))); err != nil {
-				return err
-			}
 		}
+		held, err = r.Held(ctx)
 	}
-	return nil
+	if err != nil || held != nil {
+		return err
+	}
+	return r.endLease(ctx, r.Job)
 }
 
 func ignoreConflict(err error) error {
@@ -95,10 +93,8 @@ func (r Record) Read(ctx context.Context) (s Snapshot, err error) {
 
 // CheckUnused returns an error if an earlier try had the job's ID. The job would take what that has staged for its own.
 func (s Snapshot) CheckUnused() error {
-	isOwn := func(o Output) bool {
-		return slices.ContainsFunc(s.Graph.Sinks(), func(n *plan.Node) bool { return o.ID == publish.OutputID(s.Job, n.ID) })
-	}
-	if s.held(s.Job) != nil || s.find(func(r *Run) bool { return slices.ContainsFunc(r.Outputs, isOwn) }) != nil {
+	isStaged := func(n *plan.Node) bool { return s.HasStaged(publish.OutputID(s.Job, n.ID)) }
+	if s.held(s.Job) != nil || slices.ContainsFunc(s.Graph.Sinks(), isStaged) {
 		return fault.Permanentf("job ID %s belongs to an earlier try that has not finished: choose another ID", s.Job)
 	}
 	return nil

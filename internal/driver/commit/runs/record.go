@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -33,10 +32,7 @@ type content struct {
 	Runs   []*Run `json:"runs"` // in the order of their first tries
 }
 
-func hash(text string) string {
-	sum := sha256.Sum256([]byte(text))
-	return hex.EncodeToString(sum[:12])
-}
+func hash(text string) string { return fmt.Sprintf("%.12x", sha256.Sum256([]byte(text))) }
 
 const (
 	// format is the only one that is written. The earlier ones are read alike, but their readers would drop parts of the
@@ -76,24 +72,16 @@ func parse(text []byte) (c content, err error) {
 	if c.Format < 1 || c.Format > format {
 		return c, fmt.Errorf("it has format %d, and this version of Fletch knows only up to %d", c.Format, format)
 	}
+	isInvalid := func(o Output) bool {
+		isKnown := slices.Contains([]State{Begun, Decided, Committing, Refused, Lost, Published}, o.State)
+		return !isKnown || !validID().MatchString(o.ID)
+	}
 	for _, r := range c.Runs {
-		if r == nil || r.Holder != nil && !validID().MatchString(r.Holder.Job) || slices.ContainsFunc(r.Outputs, func(o Output) bool {
-			return !validID().MatchString(o.ID) || !slices.Contains([]State{Begun, Decided, Committing, Refused, Lost, Published}, o.State)
-		}) {
+		if r == nil || r.Holder != nil && !validID().MatchString(r.Holder.Job) || slices.ContainsFunc(r.Outputs, isInvalid) {
 			return c, errors.New("it has an ID or a state that no job has written")
 		}
 	}
 	return c, nil
-}
-
-func (c *content) isEmpty() bool { return len(c.Runs) == 0 }
-
-func (c *content) encode() ([]byte, error) {
-	if c.isEmpty() {
-		return nil, nil
-	}
-	c.Format = format
-	return json.Marshal(c)
 }
 
 func (r Record) load(ctx context.Context) (c content, text []byte, err error) {
@@ -122,14 +110,15 @@ func (r Record) update(ctx context.Context, change func(*content) error) error {
 			err = change(&c)
 		}
 		var next []byte
-		if err == nil {
-			next, err = c.encode()
+		if err == nil && len(c.Runs) > 0 {
+			next, err = json.Marshal(content{Format: format, Runs: c.Runs})
 		}
 		switch {
 		case err != nil || bytes.Equal(old, next):
 			return err
 		case len(next) > maxBytes:
-			return fault.Permanentf("the record of the job's runs would have more than %d MiB: read fewer files in one run (--max-new-files), or write fewer parts", maxBytes>>20)
+			return fault.Permanentf("the record of the job's runs would have more than %d MiB: "+
+				"read fewer files in one run (--max-new-files), or write fewer parts", maxBytes>>20)
 		}
 		if err := r.Store.Swap(ctx, r.key(), old, next); err != nil {
 			return fmt.Errorf("write the record of the job's runs: %w", err)
@@ -158,6 +147,11 @@ func (c *content) add(id Identity, g *plan.Graph) *Run {
 // held returns the run that a job holds, or nil.
 func (c *content) held(job string) *Run {
 	return c.find(func(r *Run) bool { return r.Holder != nil && r.Holder.Job == job })
+}
+
+// HasStaged reports whether any run has an output with an ID.
+func (c *content) HasStaged(id string) bool {
+	return c.find(func(r *Run) bool { return r.HasStaged(id) }) != nil
 }
 
 func (c *content) find(matches func(*Run) bool) *Run {

@@ -60,8 +60,34 @@ func (r *Run) Has(states ...State) bool {
 }
 
 // HasStaged reports whether a run has an output with an ID.
-func (r *Run) HasStaged(id string) bool {
-	return slices.ContainsFunc(r.Outputs, func(o Output) bool { return o.ID == id })
+func (r *Run) HasStaged(id string) bool { return indexOf(r.Outputs, id) >= 0 }
+
+// HasBegun reports whether that output is not decided. r may be nil.
+func (r *Run) HasBegun(id string) bool {
+	return r != nil && r.HasStaged(id) && r.Outputs[indexOf(r.Outputs, id)].State == Begun
+}
+
+func indexOf(outputs []Output, id string) int {
+	return slices.IndexFunc(outputs, func(o Output) bool { return o.ID == id })
+}
+
+// Decided returns the outputs that a try has decided to commit, with their inputs.
+func (r *Run) Decided() (decided []Output) {
+	for _, o := range r.Outputs {
+		if o.Inputs == nil {
+			o.Inputs = r.Inputs
+		}
+		if o.State != Begun {
+			decided = append(decided, o)
+		}
+	}
+	return decided
+}
+
+func (r *Run) withdraw() {
+	for i, o := range r.Outputs {
+		r.Outputs[i] = o.bare(Begun)
+	}
 }
 
 // IsPending reports whether a run has begun a commit that it has not finished. r may be nil.

@@ -32,6 +32,10 @@ type Try struct {
 	Moves map[string]string `json:"moves,omitempty"`
 }
 
+func (t Try) corrects(r *Run) bool { return t.Corrects != nil && r.Identity == *t.Corrects }
+
+func (t Try) hasCommandOf(r *Run) bool { return r.Name == t.Run.Name && r.Args == t.Run.Args }
+
 // Predecessors has the labels of the runs whose result a run may replace, by the key of the sink: the one that its first
 // try has found there, and the failed ones before it.
 type Predecessors map[string][]string
@@ -61,7 +65,7 @@ func Decisions(g *plan.Graph, all []*Run, t Try) string {
 	text, sinks := "", Sinks(g)
 	for _, run := range all {
 		for _, o := range run.Outputs {
-			isOwn := run.Identity == t.Run || t.Corrects != nil && run.Identity == *t.Corrects
+			isOwn := run.Identity == t.Run || t.corrects(run)
 			matters := isOwn || slices.Contains(t.GivesUp, o.ID) || o.Pending() && g.Exclusive()
 			if matters && o.State != Begun && sinks[o.Key] != nil {
 				text += fmt.Sprintln(o.ID, o.State)

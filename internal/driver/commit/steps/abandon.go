@@ -83,7 +83,7 @@ type abandoner struct {
 
 // watch returns the record, once it knows which holders are gone.
 func (a *abandoner) watch(ctx context.Context) (s runs.Snapshot, err error) {
-	if _, err := a.KeepTime(ctx); err != nil {
+	if _, err := runs.KeepTime(ctx, a.Graph, true); err != nil {
 		return s, err
 	}
 	if a.record, err = a.openRecord(ctx); err != nil || a.record == nil {

@@ -43,7 +43,7 @@ func (a *abandoner) checkRecomputable(ctx context.Context) error {
 		return err
 	}
 	tables := map[string]bool{}
-	for _, n := range l.roots() {
+	for _, n := range l.roots {
 		switch {
 		case !n.Listed() || a.target.Incremental && !n.Source.OnlyNew:
 		case n.Connector != nil || n.ReadsStdin():

@@ -4,11 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"fletch/fault"
-	"fletch/internal/base/files/provider"
 	"fletch/internal/base/files/publish"
 	"fletch/internal/driver/commit/runs"
 	"fletch/report"
@@ -58,8 +56,10 @@ func (j *Job) abandonUnknown(ctx context.Context, confirm func(string) bool) (re
 
 // findLeftovers also returns the runs of the record. It reads that last, so that it knows each reservation of a try.
 func (j *Job) findLeftovers(ctx context.Context) (found []leftover, known []*runs.Run, err error) {
-	if found, err = j.findDamagedTimes(ctx); err != nil {
+	if reset, err := runs.DamagedTimes(ctx, j.Graph); err != nil {
 		return nil, nil, err
+	} else if reset != nil {
+		found = append(found, leftover{"the unreadable times of the job's runs", reset})
 	}
 	reserved := map[int][]string{}
 	for _, n := range j.Graph.Sinks() {
@@ -83,28 +83,11 @@ func (j *Job) findLeftovers(ctx context.Context) (found []leftover, known []*run
 	}
 	for _, n := range j.Graph.Sinks() {
 		for _, id := range reserved[n.ID] {
-			if !slices.ContainsFunc(snapshot.Runs, func(r *runs.Run) bool { return r.HasStaged(id) }) {
+			if !snapshot.HasStaged(id) {
 				what := fmt.Sprintf("what job %s has staged for %s", id, n.Sink.Path)
 				found = append(found, leftover{what, func() error { return publish.Revoke(id, *n.Sink) }})
 			}
 		}
 	}
 	return found, snapshot.Runs, nil
-}
-
-func (j *Job) findDamagedTimes(ctx context.Context) ([]leftover, error) {
-	if j.Graph.Run.TimesDir == "" {
-		return nil, nil
-	}
-	folder, err := provider.FolderAt(ctx, j.Graph.Run.TimesDir)
-	if err != nil {
-		return nil, err
-	}
-	name := timesPrefix + timesHash(j.Graph.Job)
-	text, err := folder.Load(ctx, name)
-	if _, damage := parseTimes(text); err != nil || damage == nil {
-		return nil, err
-	}
-	reset := func() error { return folder.Swap(ctx, name, text, nil) }
-	return []leftover{{"the unreadable times of the job's runs", reset}}, nil
 }

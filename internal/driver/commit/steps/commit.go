@@ -36,11 +36,9 @@ func (j *Job) Commit(ctx context.Context, parts, quarantine map[int][]plan.Part,
 		return j.undecided(j.Graph.CommitOrder(), earlier, err)
 	}
 	all := r.commitOrder()
-	var decided map[int]runs.Output
-	if r.record != nil {
-		if decided, err = r.decide(ctx, parts, quarantine); err != nil {
-			return r.undecided(all, earlier, err)
-		}
+	decided, err := r.decide(ctx, parts, quarantine)
+	if err != nil {
+		return r.undecided(all, earlier, err)
 	}
 	u := unfinishedCommit{published: all, recorded: decided != nil}
 	var leftovers error

@@ -45,13 +45,8 @@ func (s connectorSink) commitWith(ctx context.Context, receipts []string, rows i
 
 // swapLedger tries the commit once. old is the value that has the ledger.
 func (s connectorSink) swapLedger(ctx context.Context, l *ledger.Ledger, old []byte, receipts []string, rows int64) error {
-	to, store, before := s.to, connectorStore{s.op}, l.Manifest.PageIDs()
-	to.Mode = plan.Append // a table keeps its positions when it is replaced
-	commit, err := l.Begin(ctx, to, nil)
-	if err != nil {
-		return err
-	}
-	steps, files, err := s.spareOvertaken(ctx, commit, receipts)
+	store, before := connectorStore{s.op}, l.Manifest.PageIDs()
+	commit, steps, files, err := s.beginCommit(ctx, l, receipts)
 	if err != nil {
 		return err
 	}
@@ -83,23 +78,31 @@ func (s connectorSink) swapLedger(ctx context.Context, l *ledger.Ledger, old []b
 	return nil
 }
 
-// spareOvertaken returns the functions that commit a table without the partitions that later runs have replaced, and
+// beginCommit also returns the functions that commit a table without the partitions that later runs have replaced, and
 // the files that they add.
-func (s connectorSink) spareOvertaken(
-	ctx context.Context, commit *ledger.Commit, receipts []string,
-) (*exec.Connector, []plan.Written, error) {
-	steps := stepsFor(s.op, commit.Run)
-	if steps.Written == nil || len(receipts) == 0 {
-		return steps, nil, nil
+func (s connectorSink) beginCommit(
+	ctx context.Context, l *ledger.Ledger, receipts []string,
+) (commit *ledger.Commit, steps *exec.Connector, files []plan.Written, err error) {
+	to := s.to
+	to.Mode = plan.Append // a table keeps its positions when it is replaced
+	if commit, err = l.Begin(ctx, to, nil); err != nil {
+		return nil, nil, nil, err
 	}
-	files, err := result(ctx, s.op, func() ([]plan.Written, error) { return steps.Written(ctx, s.id, receipts) })
-	if err != nil || s.op.Connector.Effect != plan.Upserts {
-		return steps, files, err
+	steps = stepsFor(s.op, commit.Run)
+	if steps.Written != nil && len(receipts) > 0 {
+		files, err = result(ctx, s.op, func() ([]plan.Written, error) { return steps.Written(ctx, s.id, receipts) })
+	}
+	if err != nil || !replacesPartitions(&s.op.Node) {
+		return commit, steps, files, err
 	}
 	spared, err := commit.Overtaken(ctx)
 	if err != nil || len(spared) == 0 {
-		return steps, files, err
+		return commit, steps, files, err
 	}
 	isSpared := func(f plan.Written) bool { return spared[f.Replaces] }
-	return steps.Sparing(slices.Sorted(maps.Keys(spared))), slices.DeleteFunc(files, isSpared), nil
+	return commit, steps.Sparing(slices.Sorted(maps.Keys(spared))), slices.DeleteFunc(files, isSpared), nil
+}
+
+func replacesPartitions(n *plan.Node) bool {
+	return n.WritesTable() && n.Connector.Effect == plan.Upserts
 }

@@ -49,7 +49,7 @@ const answerTimeout = 20 * time.Second
 func (j *Job) inspect(ctx context.Context) (*inspection, error) {
 	in := &inspection{job: j, facts: overview.Facts{Graph: j.Graph}, out: report.Runs{Job: j.Graph.Job}}
 	if run := j.Graph.Run; run.ID != "" {
-		_, err := j.reader(run.ID).KeepTime(ctx)
+		_, err := runs.KeepTime(ctx, j.Graph, true)
 		if errors.As(err, new(*plan.ResumeError)) {
 			return nil, err
 		}

@@ -133,7 +133,7 @@ func (in *inspection) nextRun(ctx context.Context) (next newInput, err error) {
 		next.files, err = in.newForFirstOutput(ctx, l)
 		return next, err
 	}
-	defer func() { err = errors.Join(err, l.ledgers.close()) }()
+	defer func() { err = errors.Join(err, l.closeLedgers()) }()
 	if _, err := l.decideRun(ctx, in.record); err != nil {
 		return next, err
 	}
@@ -156,7 +156,7 @@ func (in *inspection) newForFirstOutput(ctx context.Context, l *lister) (files [
 	if first < 0 {
 		return nil, errors.New("no output can be read")
 	}
-	if slices.ContainsFunc(l.roots(), (*plan.Node).HasPosition) {
+	if slices.ContainsFunc(l.roots, (*plan.Node).HasPosition) {
 		in.warn("new rows of tables and connectors are not shown while a run is unfinished or an output can't be read")
 	}
 	scope := jobinput.Scope{Run: l.facts.Command, HasRecords: l.hasRecords}

@@ -57,7 +57,7 @@ func (j *Job) ExplainTakeover(ctx context.Context, err error) error {
 	ctx, cancel := context.WithTimeout(ctx, releaseTimeout)
 	defer cancel()
 	if r, failed := j.open(ctx); failed == nil && r.record != nil && !j.optional() && !errors.Is(err, runs.ErrNotHeld) {
-		if _, held, failed := r.record.Undecided(ctx, nil); failed == nil && !held {
+		if held, failed := r.record.Held(ctx); failed == nil && held == nil {
 			return fmt.Errorf("%w, because this one has not renewed its lease: repeat the command to see the run's result: %w", runs.ErrNotHeld, err)
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"fletch/engine/exec"
-	"fletch/fault"
 	"fletch/internal/base/files/ledger"
 	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/files/publish"
@@ -19,48 +18,12 @@ const (
 	pagePrefix = "ledger."
 )
 
-// ledgers has the ledgers of a job's outputs, by sink.
-type ledgers map[int]*ledger.Ledger
-
-// openLedgers reads the ledgers that a job needs. The caller closes them, even after an error.
-func (j *Job) openLedgers(ctx context.Context) (all ledgers, err error) {
-	all = ledgers{}
-	for _, n := range j.Graph.Sinks() {
-		if !j.Graph.OnlyNew() && !j.Graph.Exclusive() || !n.StoresState() {
-			continue
-		}
-		l, err := j.openLedger(ctx, n)
-		if err != nil {
-			return all, err
-		}
-		all[n.ID] = l
-	}
-	return all, nil
-}
-
-// keepsState reports whether a commit to a sink gets an entry. A job without a name or a position gives a database no
-// state, and need not be allowed to read it.
-func (j *Job) keepsState(ctx context.Context, n *plan.Node) (bool, error) {
-	isPlain := !j.Graph.OnlyNew() && !j.Graph.Exclusive()
-	if !isPlain || !n.StoresState() || n.WritesFiles() || n.WritesTable() {
-		return n.StoresState(), nil
-	}
-	if j.Program == nil {
-		return false, named(n, fault.Permanentf("only the job's own program can read the state of its output"))
-	}
-	value, err := connectorStore{j.Program[n.ID].In(j.Graph)}.Load(ctx, stateKey)
-	if err != nil && fault.ClassOf(err) == fault.Permanent {
-		return false, nil
-	}
-	return len(value) > 0, err
-}
-
 // openLedger reads the ledger of a sink that stores state.
 func (j *Job) openLedger(ctx context.Context, n *plan.Node) (l *ledger.Ledger, err error) {
 	if n.WritesFiles() {
 		l, err = publish.OpenLedger(ctx, *n.Sink)
 	} else {
-		_, l, err = connectorStore{j.Program[n.ID].In(j.Graph)}.openLedger(ctx)
+		_, l, err = connectorStore{j.operator(n)}.openLedger(ctx)
 	}
 	if err != nil {
 		return nil, named(n, err)
@@ -69,11 +32,12 @@ func (j *Job) openLedger(ctx context.Context, n *plan.Node) (l *ledger.Ledger, e
 	return l, nil
 }
 
-func (all ledgers) close() (err error) {
-	for _, l := range all {
-		err = errors.Join(err, l.Close())
+func (j *Job) withLedger(ctx context.Context, n *plan.Node, use func(*ledger.Ledger) error) error {
+	l, err := j.openLedger(ctx, n)
+	if err != nil {
+		return err
 	}
-	return err
+	return errors.Join(use(l), l.Close())
 }
 
 // connectorStore holds values in the destination of a connector. It implements runs.Store and ledger.Store.
@@ -83,7 +47,7 @@ type connectorStore struct{ op *exec.Operator }
 func (j *Job) connectorStores() (stores []runs.Store) {
 	for _, n := range j.sinks() {
 		if n.Connector != nil && n.StoresState() {
-			stores = append(stores, connectorStore{j.Program[n.ID].In(j.Graph)})
+			stores = append(stores, connectorStore{j.operator(n)})
 		}
 	}
 	return stores

@@ -14,6 +14,7 @@ import (
 	"fletch/internal/base/plan/planner"
 	"fletch/internal/driver/commit/checkpoint"
 	"fletch/internal/driver/commit/decide"
+	"fletch/internal/driver/commit/runs"
 )
 
 // List lists the sources that lead to a sink, and looks for what earlier runs have left. partitions is the job's setting. The warnings are
@@ -33,7 +34,7 @@ func (j *Job) List(ctx context.Context, partitions int) (l plan.Listing, warning
 const maxListings = 3
 
 func (j *Job) list(ctx context.Context, partitions int) (l plan.Listing, warnings []string, err error) {
-	if warnings, err = j.KeepTime(ctx); err != nil {
+	if warnings, err = runs.KeepTime(ctx, j.Graph, j.ReadOnly); err != nil {
 		return l, nil, err
 	}
 	ls, err := j.newLister()
@@ -47,7 +48,7 @@ func (j *Job) list(ctx context.Context, partitions int) (l plan.Listing, warning
 			err = ls.withDoubtfulFiles(ctx, err)
 			ls.noteFailure(ctx, err)
 		}
-		err = errors.Join(ls.facts.CompleteRefusal(err), ls.ledgers.close())
+		err = errors.Join(ls.facts.CompleteRefusal(err), ls.closeLedgers())
 	}()
 	if err != nil {
 		return l, nil, err
@@ -57,11 +58,7 @@ func (j *Job) list(ctx context.Context, partitions int) (l plan.Listing, warning
 		l.Progress, err = ls.complete(ctx)
 		return l, append(warnings, ls.decision.Warnings...), err
 	}
-	inputs := ls.inputs
-	if g.Repair() != "" {
-		inputs = ls.repairInputs
-	}
-	if l.Splits, l.Progress, err = inputs(ctx); err != nil {
+	if l.Splits, l.Progress, err = ls.inputs(ctx); err != nil {
 		return l, nil, err
 	}
 	l.Found = map[int]plan.Found{}
@@ -157,11 +154,16 @@ func assumeFit(g *plan.Graph, stages []plan.Stage) *plan.Graph {
 	return &out
 }
 
-// CheckEarlierRuns returns the error of List, if any, that makes the submitter try again in another way: see package rerun.
+// CheckEarlierRuns returns the error of List, if any, that makes the submitter try again in another way: see package
+// rerun.
 func (j *Job) CheckEarlierRuns(ctx context.Context) error {
+	_, err := runs.KeepTime(ctx, j.Graph, j.ReadOnly) // the listing repeats its warnings
+	if err != nil || j.Graph.Checkpoints == nil && !j.Graph.KeepsRecord() {
+		return err
+	}
 	l, err := j.newLister()
 	if err == nil {
 		_, err = l.load(ctx)
 	}
-	return errors.Join(err, l.ledgers.close())
+	return errors.Join(err, l.closeLedgers())
 }

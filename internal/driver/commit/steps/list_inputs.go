@@ -15,30 +15,19 @@ import (
 	"fletch/internal/driver/commit/runs"
 )
 
-// roots returns the nodes at which stages begin. A source that leads to no sink is not among them, and keeps its
-// position.
-func (l *lister) roots() (nodes []*plan.Node) {
-	for i := range l.graph.Nodes {
-		if slices.ContainsFunc(l.stages, func(s plan.Stage) bool { return s.Root == i }) {
-			nodes = append(nodes, &l.graph.Nodes[i])
-		}
-	}
-	return nodes
-}
-
 // nameSources finds the names under which outputs know the sources with a position.
 func (l *lister) nameSources(context.Context) (err error) {
 	g, f := l.graph, &l.facts
 	f.Sources, f.Declared = nil, nil
 	f.Reloaded = nil
-	for _, n := range l.roots() {
+	for _, n := range l.roots {
 		if isTableOrConnector(n) && !g.OnlyNew() && !n.Source.Rereads {
 			f.Reloaded = append(f.Reloaded, sourceName(n))
 		}
 	}
 	for i := range g.Nodes {
 		if n := &g.Nodes[i]; n.HasPosition() {
-			if f.Declared = append(f.Declared, sourceName(n)); slices.Contains(l.roots(), n) {
+			if f.Declared = append(f.Declared, sourceName(n)); slices.Contains(l.roots, n) {
 				f.Sources = append(f.Sources, decide.Source{Node: n, Name: sourceName(n)})
 			}
 		}
@@ -100,33 +89,15 @@ func (l *lister) advanceToEnd(ctx context.Context, source *plan.Node) (at string
 
 // inputs lists the sources, decides what the job reads of them, and records that in the graph.
 func (l *lister) inputs(ctx context.Context) (map[int][]plan.Split, *plan.Progress, error) {
-	tables, err := l.listRanges(ctx)
-	if fault.IsStop(err) && len(l.decision.Stops) > 0 {
-		err = newfiles.Stop(append(l.decision.Stops, err)...)
+	choose := l.chooseInputs
+	if l.graph.Repair() != "" {
+		choose = l.chooseRepairInputs
 	}
+	files, err := choose(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	files, err := l.listFiles(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	if l.decision.Pinned != nil {
-		originals, err := files.SplitOriginals(ctx)
-		if err != nil {
-			return nil, nil, err
-		}
-		l.facts.Listing.Originals = runs.FilesOf(l.graph, originals, files.Positions())
-		l.facts.Listing.Late = files.Late()
-	}
-	if err := l.decideFiles(ctx, files); err != nil {
-		return nil, nil, err
-	}
-	if l.decision.Pinned != nil {
-		files.OmitLate()
-		l.listLoaded(files)
-	}
-	splits, err := files.Split(ctx, l.decision.Files, tables)
+	splits, err := files.Split(ctx, l.decision.Files, l.tableFiles)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -134,32 +105,59 @@ func (l *lister) inputs(ctx context.Context) (map[int][]plan.Split, *plan.Progre
 	return splits, progress, err
 }
 
-// decideFiles decides what the job reads. A flag applies to a whole backlog, so a stop also names the files that are
-// beyond the run's limit.
-func (l *lister) decideFiles(ctx context.Context, files *jobinput.Listing) (err error) {
-	if l.decision, err = decide.Decide(l.facts); !fault.IsStop(err) {
-		return err
+func (l *lister) chooseInputs(ctx context.Context) (*jobinput.Listing, error) {
+	err := l.listRanges(ctx)
+	if fault.IsStop(err) && len(l.decision.Stops) > 0 {
+		err = newfiles.Stop(append(l.decision.Stops, err)...)
 	}
-	if err := files.ExamineDeferred(ctx); err != nil {
-		return err
+	if err != nil {
+		return nil, err
 	}
-	l.facts.Listing.Tracked = files.Tracked()
-	l.decision, err = decide.Decide(l.facts)
-	return err
+	files, err := l.listFiles(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if l.decision.Pinned != nil {
+		originals, err := files.SplitOriginals(ctx)
+		if err != nil {
+			return nil, err
+		}
+		l.facts.Listing.Originals = runs.FilesOf(l.graph, originals, files.Positions())
+		l.facts.Listing.Late = files.Late()
+	}
+	if l.decision, err = decide.Decide(l.facts); fault.IsStop(err) {
+		// A flag applies to a whole backlog, so a stop also names the files that are beyond the run's limit.
+		if err := files.ExamineDeferred(ctx); err != nil {
+			return nil, err
+		}
+		l.facts.Listing.Tracked = files.Tracked()
+		l.decision, err = decide.Decide(l.facts)
+	}
+	if err == nil && l.decision.Pinned != nil {
+		files.OmitLate()
+		l.listLoaded(files)
+	}
+	return files, err
 }
 
 // complete takes the place of inputs if the job computes nothing.
 func (l *lister) complete(ctx context.Context) (*plan.Progress, error) {
-	if l.graph.Repair() != "" {
-		if err := l.checkStagedRepair(ctx); err != nil {
+	if l.graph.Repair() != "" { // it only lacks its commit: compare the present files with its own, which may be gone
+		_, err := l.listPresent(ctx)
+		if err == nil {
+			l.decision, err = decide.Decide(l.facts)
+		} else if fault.ClassOf(err) == fault.Permanent {
+			err = nil
+		}
+		if err != nil {
 			return nil, err
 		}
 	}
 	return l.progress(ctx, nil, nil)
 }
 
-// listRanges finds the ends of the ranges, and returns the files of the tables by source.
-func (l *lister) listRanges(ctx context.Context) (_ map[int][]plan.FileRange, err error) {
+// listRanges finds the ends of the ranges, and the files of the tables.
+func (l *lister) listRanges(ctx context.Context) (err error) {
 	for _, s := range l.facts.Sources {
 		r := l.decision.Ranges[s.ID]
 		if !r.Pinned && s.Connector != nil {
@@ -169,12 +167,12 @@ func (l *lister) listRanges(ctx context.Context) (_ map[int][]plan.FileRange, er
 				r.To, err = l.advance(ctx, s.Node, r.From)
 			}
 			if err != nil {
-				return nil, named(s.Node, err)
+				return named(s.Node, err)
 			}
 		}
 		setFound(s.Node, plan.Found{From: r.From, To: r.To})
 	}
-	return l.listTables(ctx, l.roots())
+	return l.listTables(ctx)
 }
 
 func setFound(n *plan.Node, found plan.Found) {
@@ -232,13 +230,12 @@ func (l *lister) withDoubtfulFiles(ctx context.Context, err error) error {
 // listLoaded finds the inputs that the entries record without tracking them.
 func (l *lister) listLoaded(files *jobinput.Listing) {
 	listing := l.facts.Listing
-	isPlain := l.kind() == ledger.Full && !l.graph.Exclusive()
-	if isPlain && files.CountLoaded() > ledger.MaxPlainInputs {
+	if l.isPlain() && l.kind() != ledger.Copy && files.CountLoaded() > ledger.MaxPlainInputs {
 		listing.Unlisted = true
 		return
 	}
 	listing.Loaded = files.Loaded()
-	for _, n := range l.roots() {
+	for _, n := range l.roots {
 		if isTableOrConnector(n) && !n.HasPosition() {
 			snapshot := cmp.Or(n.Source.Found, &plan.Found{}).To
 			listing.Loaded = append(listing.Loaded, ledger.Input{Name: sourceName(n), Version: snapshot, Use: ledger.Loaded})

@@ -11,7 +11,6 @@ import (
 	"fletch/internal/base/files/jobinput"
 	"fletch/internal/base/files/ledger"
 	"fletch/internal/base/files/newfiles"
-	"fletch/internal/base/plan"
 	"fletch/internal/driver/commit/decide"
 	"fletch/internal/driver/commit/repair"
 )
@@ -29,58 +28,49 @@ func (l *lister) readHistories(ctx context.Context) (err error) {
 	return nil
 }
 
-// repairInputs takes the place of inputs in a redo or a rebuild.
-func (l *lister) repairInputs(ctx context.Context) (map[int][]plan.Split, *plan.Progress, error) {
+// chooseRepairInputs takes the place of chooseInputs in a redo or a rebuild.
+func (l *lister) chooseRepairInputs(ctx context.Context) (*jobinput.Listing, error) {
 	target := l.decision.Target
 	var stops []error // --adopt may answer several at once
 	for _, o := range target.Outputs {
-		if err := l.checkRemoval(ctx, o.Node, target.Removal(o), stagedRows{}); err != nil {
-			if err = cmp.Or(l.checkCurrent(ctx, o.Node, o.View.Commits), err); !fault.IsStop(err) {
-				return nil, nil, err
-			}
+		err := l.unlessOutdated(ctx, o.Node, o.View.Commits, l.checkRemoval(ctx, o.Node, target.Removal(o)))
+		if fault.IsStop(err) {
 			stops = append(stops, err)
+		} else if err != nil {
+			return nil, err
 		}
 	}
-	files, tables, err := l.decideRepair(ctx)
+	files, err := l.decideRepair(ctx)
 	if fault.IsStop(err) {
 		stops = append(stops, err)
 	}
 	switch {
 	case len(stops) > 1:
-		return nil, nil, newfiles.Stop(stops...)
+		return nil, newfiles.Stop(stops...)
 	case len(stops) == 1:
-		return nil, nil, stops[0]
+		return nil, stops[0]
 	case err != nil:
-		return nil, nil, err
+		return nil, err
 	}
-	if err := l.narrow(ctx, files); err != nil {
-		return nil, nil, err
-	}
-	splits, err := files.Split(ctx, l.decision.Files, tables)
-	if err != nil {
-		return nil, nil, err
-	}
-	progress, err := l.progress(ctx, files.Positions(), splits)
-	return splits, progress, err
+	return files, l.narrow(ctx, files)
 }
 
-// decideRepair lists the sources, and decides what the repair reads. It also returns the files of the tables by source.
-func (l *lister) decideRepair(ctx context.Context) (*jobinput.Listing, map[int][]plan.FileRange, error) {
-	tables, err := l.listRanges(ctx)
-	if err != nil {
-		return nil, nil, err
+// decideRepair lists the sources, and decides what the repair reads.
+func (l *lister) decideRepair(ctx context.Context) (*jobinput.Listing, error) {
+	if err := l.listRanges(ctx); err != nil {
+		return nil, err
 	}
 	files, err := l.listPresent(ctx)
 	if err == nil {
 		l.facts.Listing.Present.Upstreams, err = files.Upstreams(ctx, l.decision.Target.Inputs())
 	}
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if l.decision, err = decide.Decide(l.facts); err != nil || l.graph.Adopt { // which gives up what seems to be gone
 		err = cmp.Or(l.checkUpstreamsUnchanged(ctx), err)
 	}
-	return files, tables, err
+	return files, err
 }
 
 // checkUpstreamsUnchanged returns ledger.ErrOutdated if a job upstream has committed since the listing. Its ledger, which
@@ -141,15 +131,4 @@ func (l *lister) narrow(ctx context.Context, files *jobinput.Listing) error {
 		d.Files.Recorded[i] = f.Input
 	}
 	return d.Target.CheckNew(listing.Tracked.Files, d.Choice)
-}
-
-// checkStagedRepair compares the present files with those of a repair that only lacks its commit. They may be gone.
-func (l *lister) checkStagedRepair(ctx context.Context) error {
-	_, err := l.listPresent(ctx)
-	if err == nil {
-		l.decision, err = decide.Decide(l.facts)
-	} else if fault.ClassOf(err) == fault.Permanent {
-		err = nil
-	}
-	return err
 }

@@ -22,24 +22,32 @@ import (
 // lister gathers the facts for the decision of a job.
 type lister struct {
 	*Job
-	graph    *plan.Graph // a copy, which gets what is found
-	stages   []plan.Stage
-	ledgers  ledgers
+	graph  *plan.Graph // a copy, which gets what is found
+	stages []plan.Stage
+	// roots are the nodes at which stages begin. A source that leads to no sink is not among them, and keeps its position.
+	roots    []*plan.Node
+	ledgers  map[int]*ledger.Ledger // by sink; a job with neither a name nor a position reads none
 	facts    decide.Facts
 	decision decide.Decision
 
-	marks    map[int]string // of tables, by source: see exec.TableListing
-	applied  []string       // likewise
-	warnings []string       // of tables
-	gone     []string       // their pinned snapshots that can't be read any more
+	marks      map[int]string           // of tables, by source: see exec.TableListing
+	tableFiles map[int][]plan.FileRange // likewise
+	applied    []string                 // likewise
+	warnings   []string                 // of tables
+	gone       []string                 // their pinned snapshots that can't be read any more
 }
 
 // newLister returns a lister whose ledgers the caller closes.
 func (j *Job) newLister() (_ *lister, err error) {
 	g := *j.Graph
 	g.Nodes = slices.Clone(g.Nodes)
-	l := &lister{Job: j, graph: &g, marks: map[int]string{}, facts: decide.Facts{Graph: &g, Command: commandOf(&g)}}
+	l := &lister{Job: j, graph: &g, facts: decide.Facts{Graph: &g, Command: commandOf(&g)}}
 	l.stages, err = j.Stages()
+	for i := range g.Nodes {
+		if slices.ContainsFunc(l.stages, func(s plan.Stage) bool { return s.Root == i }) {
+			l.roots = append(l.roots, &g.Nodes[i])
+		}
+	}
 	return l, err
 }
 
@@ -102,31 +110,62 @@ func (l *lister) decideRun(ctx context.Context, record *runs.Snapshot) (_ *check
 	return checkpoint.Load(ctx, l.ID, l.graph, terms)
 }
 
-func (l *lister) viewLedgers(ctx context.Context) (err error) {
-	if err := l.ledgers.close(); err != nil {
+func (l *lister) viewLedgers(ctx context.Context) error {
+	if err := l.closeLedgers(); err != nil {
 		return err
 	}
-	if l.ledgers, err = l.openLedgers(ctx); err != nil {
-		return err
+	g, f := l.graph, &l.facts
+	roots := slices.Clone(f.Roots)
+	for _, s := range f.Sources {
+		roots = append(roots, plan.Root{Job: g.Job, Path: plan.ConnectorRoot + s.Name})
 	}
-	roots := slices.Clone(l.facts.Roots)
-	for _, s := range l.facts.Sources {
-		roots = append(roots, plan.Root{Job: l.graph.Job, Path: plan.ConnectorRoot + s.Name})
-	}
-	f := &l.facts
 	f.Ledgers, f.KeepsState = map[int]*ledger.View{}, map[int]bool{}
-	for _, n := range l.graph.Sinks() {
+	for _, n := range g.Sinks() {
+		var err error
 		if f.KeepsState[n.ID], err = l.keepsState(ctx, n); err != nil {
 			return err
 		}
-		if stored := l.ledgers[n.ID]; stored != nil {
-			scope := ledger.Scope{Tracked: decide.Tracks(l.graph, n), Roots: roots, LoadsTables: len(f.Reloaded) > 0}
-			if f.Ledgers[n.ID], err = stored.View(ctx, f.Command, scope); err != nil {
-				return err
-			}
+		if l.isPlain() || !n.StoresState() {
+			continue
+		}
+		stored, err := l.openLedger(ctx, n)
+		if err != nil {
+			return err
+		}
+		l.ledgers[n.ID] = stored
+		scope := ledger.Scope{Tracked: decide.Tracks(g, n), Roots: roots, LoadsTables: len(f.Reloaded) > 0}
+		if f.Ledgers[n.ID], err = stored.View(ctx, f.Command, scope); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+func (l *lister) closeLedgers() (err error) {
+	for _, stored := range l.ledgers {
+		err = errors.Join(err, stored.Close())
+	}
+	l.ledgers = map[int]*ledger.Ledger{}
+	return err
+}
+
+// isPlain reports whether the job has neither a name nor a position.
+func (j *Job) isPlain() bool { return !j.Graph.OnlyNew() && !j.Graph.Exclusive() }
+
+// keepsState reports whether a commit to a sink gets an entry. A plain job gives a database no state, and need not be
+// allowed to read it.
+func (l *lister) keepsState(ctx context.Context, n *plan.Node) (bool, error) {
+	if !l.isPlain() || !n.StoresState() || n.WritesFiles() || n.WritesTable() {
+		return n.StoresState(), nil
+	}
+	if l.Program == nil {
+		return false, named(n, fault.Permanentf("only the job's own program can read the state of its output"))
+	}
+	value, err := connectorStore{l.operator(n)}.Load(ctx, stateKey)
+	if err != nil && fault.ClassOf(err) == fault.Permanent {
+		return false, nil
+	}
+	return len(value) > 0, err
 }
 
 // compareLedgers finds the runs that an output lacks. One that each run makes or replaces has no earlier runs to lack.

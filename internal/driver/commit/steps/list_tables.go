@@ -30,13 +30,13 @@ type tableSource struct {
 	err error
 }
 
-// listTables lists the tables among some nodes, records their snapshots in the graph, and returns their files by source. A later try of a
-// run reads the snapshots of the first one. Sources that ask for the same snapshot of a table get the same, even if a writer commits meanwhile.
-func (l *lister) listTables(ctx context.Context, read []*plan.Node) (map[int][]plan.FileRange, error) {
+// listTables lists the tables, and records their snapshots in the graph. A later try of a run reads the snapshots of the
+// first one. Sources that ask for the same snapshot of a table get the same, even if a writer commits meanwhile.
+func (l *lister) listTables(ctx context.Context) error {
 	var tables []*tableSource
 	var listings errgroup.Group
 	listings.SetLimit(maxTableListings)
-	for _, n := range read {
+	for _, n := range l.roots {
 		if t := (&tableSource{Node: n}); n.ReadsTable() {
 			t.from, t.revised = l.decision.Ranges[n.ID].From, l.graph.Repair() == plan.Redo && n.HasPosition()
 			tables, t.pinned = append(tables, t), l.pinned(t)
@@ -46,21 +46,22 @@ func (l *lister) listTables(ctx context.Context, read []*plan.Node) (map[int][]p
 	listings.Wait() //nolint:errcheck // the sources have the errors, and their order decides
 	for _, t := range tables {
 		if err := l.unpinIfGone(ctx, t); err != nil {
-			return nil, named(t.Node, err)
+			return named(t.Node, err)
 		}
 	}
-	files := map[int][]plan.FileRange{}
+	l.tableFiles, l.marks = map[int][]plan.FileRange{}, map[int]string{}
 	for i, t := range tables {
 		if err := l.agree(ctx, t, tables[:i]); err != nil {
-			return nil, named(t.Node, err)
+			return named(t.Node, err)
 		}
 		if err := l.checkRevisions(ctx, t); err != nil {
-			return nil, named(t.Node, err)
+			return named(t.Node, err)
 		}
 		setFound(t.Node, plan.Found{From: t.from, To: t.Snapshot, Layout: t.Layout})
-		files[t.ID], l.marks[t.ID], l.warnings = t.Files, t.Mark, append(l.warnings, t.Warnings...)
+		l.tableFiles[t.ID], l.marks[t.ID] = t.Files, t.Mark
+		l.warnings = append(l.warnings, t.Warnings...)
 	}
-	return files, nil
+	return nil
 }
 
 // pinned returns the snapshot of an earlier try, or nothing. --recompute gives it up, because a table is repaired by a new snapshot. But all

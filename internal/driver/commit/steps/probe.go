@@ -37,7 +37,7 @@ func (j *Job) StartProbe(ctx context.Context) *Probe {
 // replaces a directory needs no conditions, because it reads its result back.
 func (j *Job) probe(ctx context.Context, n *plan.Node) (err error) {
 	if n.WritesTable() && j.Program != nil {
-		if check := j.Program[n.ID].In(j.Graph).Steps.CheckConditions; check != nil {
+		if check := j.operator(n).Steps.CheckConditions; check != nil {
 			err = check(ctx)
 		}
 	} else if n.WritesFiles() {

@@ -159,11 +159,11 @@ func (l *lister) entry(n *plan.Node) ledger.Entry {
 			e.Keeps = append(e.Keeps, s.Upstream)
 		}
 	}
-	e.Rewrites = slices.ContainsFunc(l.roots(), func(source *plan.Node) bool { return rewrites(n, source) })
+	e.Rewrites = slices.ContainsFunc(l.roots, func(source *plan.Node) bool { return rewrites(n, source) })
 	if d.Retries { // the job may finish the run of another command
 		e.Name, e.Args = d.Run.Name, d.Run.Args
 	}
-	if !g.Exclusive() && !g.OnlyNew() { // nothing compares it, and it could confirm the guess of a password
+	if l.isPlain() { // nothing compares it, and it could confirm the guess of a password
 		e.Args = ""
 	}
 	e.Submitted = cmp.Or(e.Submitted, l.facts.Now.UnixNano())

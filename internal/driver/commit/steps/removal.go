@@ -1,11 +1,9 @@
 package steps
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"fletch/engine/exec"
@@ -35,30 +33,24 @@ func needsNoRemoval(n *plan.Node, r *plan.Removal) bool {
 	return r == nil || n.Replaces() || !r.All && r.Rows == 0 && (n.Appends() || len(r.Later) == 0)
 }
 
-// stagedRows are what a repair has staged for a sink. They are zero at the listing.
-type stagedRows struct {
-	id       string
-	receipts []string
-	spared   []string // the partitions of a table that later runs have replaced
-}
-
 // checkRemoval returns an error unless a sink can make a removal exactly.
-func (j *Job) checkRemoval(ctx context.Context, n *plan.Node, r *plan.Removal, staged stagedRows) error {
+func (j *Job) checkRemoval(ctx context.Context, n *plan.Node, r *plan.Removal) error {
 	if n.WritesFiles() {
 		return j.refusal(n, jobinput.CheckRemoval(ctx, *n.Sink, *r))
 	}
-	op := j.Program[n.ID].In(j.Graph)
-	steps := stepsFor(op, plan.RunCommit{Job: j.Graph.Job, Run: j.Graph.Run.ID, Removal: r})
-	if len(staged.spared) > 0 {
-		steps = steps.Sparing(staged.spared)
-	}
-	var err error
+	s := connectorSink{op: j.operator(n)}
+	steps := stepsFor(s.op, plan.RunCommit{Job: j.Graph.Job, Run: j.Graph.Run.ID, Removal: r})
+	return j.refusal(n, s.checkRemoval(ctx, steps, r, nil))
+}
+
+func (s connectorSink) checkRemoval(ctx context.Context, steps *exec.Connector, r *plan.Removal, receipts []string) error {
 	if steps.CheckRemoval != nil {
-		err = call(ctx, op, func() error { return steps.CheckRemoval(ctx, staged.id, staged.receipts) })
-	} else if !needsNoRemoval(n, r) {
-		err = errNoRemoval
+		return call(ctx, s.op, func() error { return steps.CheckRemoval(ctx, s.id, receipts) })
 	}
-	return j.refusal(n, err)
+	if !needsNoRemoval(&s.op.Node, r) {
+		return errNoRemoval
+	}
+	return nil
 }
 
 func (j *Job) refusal(n *plan.Node, err error) error {
@@ -70,54 +62,44 @@ func (j *Job) refusal(n *plan.Node, err error) error {
 }
 
 // checkStaged returns an error if a sink would refuse the commit of a repair.
-func (r *run) checkStaged(ctx context.Context, n *plan.Node, parts []plan.Part) (err error) {
+func (r *run) checkStaged(ctx context.Context, n *plan.Node, parts []plan.Part) error {
 	if r.Graph.Repair() == "" {
 		return nil
 	}
-	l, err := r.openLedger(ctx, n)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, l.Close()) }()
-	to, seen := r.location(n), l.Manifest.Commits
-	if n.Connector != nil {
-		to.Mode = plan.Append
-	}
-	commit, err := l.Begin(ctx, to, nil)
-	if err != nil {
-		return named(n, err)
-	}
-	receipts, _ := receiptsOf(parts)
-	staged := stagedRows{id: r.outputID(n), receipts: receipts}
-	if n.WritesTable() && n.Connector.Effect == plan.Upserts {
-		table := connectorSink{id: r.outputID(n), op: r.Program[n.ID].In(r.Graph)}
-		_, files, err := table.spareOvertaken(ctx, commit, receipts)
+	return r.withLedger(ctx, n, func(l *ledger.Ledger) error {
+		seen := l.Manifest.Commits
+		if n.WritesFiles() {
+			commit, err := l.Begin(ctx, r.location(n), nil)
+			if err != nil {
+				return named(n, err)
+			}
+			return r.unlessOutdated(ctx, n, seen, r.checkRemoval(ctx, n, commit.Run.Removal))
+		}
+		s := connectorSink{id: r.outputID(n), op: r.operator(n), to: r.location(n)}
+		receipts, _ := receiptsOf(parts)
+		commit, steps, files, err := s.beginCommit(ctx, l, receipts)
 		if err != nil {
 			return named(n, err)
 		}
-		if err := commit.CheckPartitions(ctx, files); err != nil {
-			return r.refusal(n, err)
+		if replacesPartitions(n) {
+			err = commit.CheckPartitions(ctx, files)
 		}
-		spared, err := commit.Overtaken(ctx)
-		if err != nil {
-			return named(n, err)
+		if err == nil {
+			err = s.checkRemoval(ctx, steps, commit.Run.Removal, receipts)
 		}
-		staged.spared = slices.Sorted(maps.Keys(spared))
-	}
-	if err := r.checkRemoval(ctx, n, commit.Run.Removal, staged); err != nil {
-		return cmp.Or(r.checkCurrent(ctx, n, seen), err)
-	}
-	return nil
+		return r.unlessOutdated(ctx, n, seen, r.refusal(n, err))
+	})
 }
 
-// checkCurrent returns ledger.ErrOutdated if an output has other commits than a refusal has assumed.
-func (j *Job) checkCurrent(ctx context.Context, n *plan.Node, commits []string) error {
-	l, err := j.openLedger(ctx, n)
-	if err != nil {
-		return err
+// unlessOutdated returns a refusal, which may be nil, or ledger.ErrOutdated if the output has other commits by now.
+func (j *Job) unlessOutdated(ctx context.Context, n *plan.Node, commits []string, refusal error) error {
+	if refusal == nil {
+		return nil
 	}
-	if !slices.Equal(l.Manifest.Commits, commits) {
-		err = fmt.Errorf("%s: %w", n.Sink.Path, ledger.ErrOutdated)
-	}
-	return errors.Join(err, l.Close())
+	return j.withLedger(ctx, n, func(l *ledger.Ledger) error {
+		if !slices.Equal(l.Manifest.Commits, commits) {
+			return fmt.Errorf("%s: %w", n.Sink.Path, ledger.ErrOutdated)
+		}
+		return refusal
+	})
 }

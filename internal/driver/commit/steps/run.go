@@ -69,7 +69,7 @@ func (j *Job) openRecord(ctx context.Context) (*runs.Record, error) {
 		if first.Connector == nil {
 			return nil, j.unlessOptional(fault.Permanentf("the record of the job's runs can't be beside %s: name a directory for it (--checkpoints)", first.Sink.Path))
 		}
-		return &runs.Record{Store: connectorStore{j.Program[first.ID].In(g)}, Graph: g, Job: j.ID}, nil
+		return &runs.Record{Store: connectorStore{j.operator(first)}, Graph: g, Job: j.ID}, nil
 	}
 	folder, err := provider.FolderAt(ctx, g.Run.Dir)
 	if err != nil {
@@ -154,25 +154,32 @@ func (r *run) hold() Hold {
 	return Pinned
 }
 
-// decide makes the job's staged outputs durable, and records the decision to commit them. It returns the run's decided outputs by sink, or nil if
-// the job has no record.
+// decide makes the job's staged outputs durable, and records the decision to commit them. It returns the run's decided
+// outputs by sink, or nil if the job has no record.
 func (r *run) decide(ctx context.Context, parts, quarantine map[int][]plan.Part) (map[int]runs.Output, error) {
-	own := r.own()
-	undecided, held, err := r.record.Undecided(ctx, own)
-	if err != nil || !held && r.optional() {
+	if r.record == nil {
+		return nil, nil
+	}
+	held, err := r.record.Held(ctx)
+	if err != nil || held == nil && r.optional() {
 		return nil, r.unlessOptional(err)
 	}
-	for i := 0; undecided && i < len(own); i++ {
-		n := r.sinkOf(own[i])
-		to := r.location(n)
-		own[i].Parts, own[i].Quarantine, own[i].Consumes, own[i].Update = parts[n.ID], quarantine[n.ID], []byte(to.Consumes), to.Update
-		own[i].Inputs = r.inputs
+	var own []runs.Output
+	for _, o := range r.own() {
+		if !held.HasBegun(o.ID) {
+			continue
+		}
+		n := r.sinkOf(o)
+		o.Parts, o.Quarantine = parts[n.ID], quarantine[n.ID]
+		o.Consumes, o.Update = []byte(r.location(n).Consumes), r.Updates[n.ID]
+		o.Inputs = r.inputs
+		own = append(own, o)
 		failed := r.checkStaged(ctx, n, parts[n.ID])
 		if failed == nil {
 			failed = named(n, r.sink(n).Renew(ctx, r.hold()))
 		}
-		if failed != nil {
-			if undecided, _, err = r.record.Undecided(ctx, own); undecided || err != nil { // or else an overlapping try has gone on to publish it
+		if failed != nil { // which does not count if an overlapping try has gone on to publish it
+			if held, err = r.record.Held(ctx); err != nil || held.HasBegun(o.ID) {
 				return nil, failed
 			}
 		}
@@ -193,29 +200,31 @@ func (r *run) decide(ctx context.Context, parts, quarantine map[int][]plan.Part)
 	return decided, failpoint.Check(failpoint.RunDecided)
 }
 
-// settle brings the record up to date when the job has ended, and withdraws a decision of which nothing can be committed. uncommitted is as in Tries.
+// settle brings the record up to date when the job has ended, and withdraws a decision of which nothing can be
+// committed. uncommitted is as in Tries.
 func (r *run) settle(ctx context.Context, succeeded bool, uncommitted int) error {
-	order := r.commitOrder()
-	decided, err := r.record.Decided(ctx)
-	if err != nil {
+	held, err := r.record.Held(ctx)
+	if held == nil {
 		return err
 	}
-	refused, abandoned := false, len(decided) > 0
-	for i, o := range decided {
+	order := r.commitOrder()
+	refused, abandoned := false, true
+	for i, o := range held.Decided() {
 		n := r.sinkOf(o)
 		at, state := slices.Index(order, n), o.State
+		isUncommitted := at >= len(order)-uncommitted && !slices.Contains(r.InDoubt, o.ID)
 		switch {
 		case at < 0 || state == runs.Published:
 		case succeeded:
 			state = runs.Published
-		case n.WritesFiles() && i == 0 && (state == runs.Refused || r.optional() && o.ID == r.outputID(n) || r.mayBeEvicted(n, o)):
+		case i == 0 && r.givesUpFiles(n, o):
 			published, err := r.fence(ctx, n, o.ID) // a try that has not answered may still be at work
 			if state = runs.Lost; err != nil {
 				return err
 			} else if published {
 				state = runs.Published
 			}
-		case state == runs.Committing && at >= len(order)-uncommitted && !slices.Contains(r.InDoubt, o.ID):
+		case state == runs.Committing && isUncommitted:
 			state = runs.Decided
 			refused = refused || o.ID == r.outputID(n) // it has rolled back until it was cancelled
 		}
@@ -233,10 +242,16 @@ func (r *run) settle(ctx context.Context, succeeded bool, uncommitted int) error
 	return nil
 }
 
-// mayBeEvicted reports whether a cluster gives up an earlier try's output that it has failed to commit. Its commit never finds that lost, because a
-// worker can't tell a takeover from a file system that it lacks. For the same reason, computing the output again must not be able to double records.
-func (r *run) mayBeEvicted(n *plan.Node, o runs.Output) bool {
+// givesUpFiles reports whether a job that has failed removes the staged files of the run's first output.
+func (r *run) givesUpFiles(n *plan.Node, o runs.Output) bool {
+	isOwn := o.ID == r.outputID(n)
+	// A cluster never finds an earlier try's output lost, because a worker can't tell a takeover from a file system that it
+	// lacks. For the same reason, computing the output again must not be able to double records.
 	_, onDisk := publish.Directory(n.Sink.Path)
-	return onDisk && r.mayBeOnCluster() && r.hold() == Kept && o.State == runs.Committing && o.ID != r.outputID(n) &&
-		(r.Graph.Exclusive() || r.Graph.OnlyNew() || !n.Appends())
+	mayBeEvicted := onDisk && r.mayBeOnCluster() && r.hold() == Kept && o.State == runs.Committing
+	cannotDouble := r.Graph.Exclusive() || r.Graph.OnlyNew() || !n.Appends()
+	if isOwn {
+		return n.WritesFiles() && (o.State == runs.Refused || r.optional())
+	}
+	return n.WritesFiles() && (o.State == runs.Refused || mayBeEvicted && cannotDouble)
 }

@@ -68,12 +68,15 @@ type Sink interface {
 	Cleanup(ctx context.Context) error
 }
 
+// operator returns the code of a connector's node, with the settings of the job.
+func (j *Job) operator(n *plan.Node) *exec.Operator { return j.Program[n.ID].In(j.Graph) }
+
 func (r *run) sink(n *plan.Node) Sink { return r.sinkAs(n, r.outputID(n), r.location(n)) }
 
 // sinkAs returns a sink with the ID and the location of any try.
 func (r *run) sinkAs(n *plan.Node, id string, to plan.Location) Sink {
 	if n.Connector != nil {
-		return connectorSink{id, r.Program[n.ID].In(r.Graph), to, r.Process}
+		return connectorSink{id, r.operator(n), to, r.Process}
 	}
 	located := *n
 	located.Sink = &to

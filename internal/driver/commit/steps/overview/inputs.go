@@ -1,7 +1,6 @@
 package overview
 
 import (
-	"path"
 	"slices"
 
 	"fletch/internal/base/files/ledger"
@@ -100,34 +99,4 @@ func appendRanges(ranges []report.RunRange, e *ledger.Entry) []report.RunRange {
 		}
 	}
 	return ranges
-}
-
-// Readers returns the runs that have had an input with a name, and of their details only that input.
-func Readers(all []report.Run, name string) []report.Run {
-	return having(all, func(in report.RunInput) bool { return in.Name == name || slices.Contains(in.OtherNames, name) })
-}
-
-// ReadersOfMoved is Readers for a file that has moved to a directory which the job does not list.
-func ReadersOfMoved(all []report.Run, file ledger.Input) []report.Run {
-	return having(all, func(in report.RunInput) bool {
-		return in.Bytes == file.Size && in.Version == file.Version && path.Base(in.Name) == path.Base(file.Name)
-	})
-}
-
-func having(all []report.Run, matches func(report.RunInput) bool) []report.Run {
-	found := []report.Run{}
-	for i := range all {
-		r := all[i]
-		r.Inputs = slices.DeleteFunc(slices.Clone(r.Inputs), func(in report.RunInput) bool {
-			return !matches(in) || in.Use == string(ledger.Skipped) // it belongs to an abandoned run
-		})
-		r.Ranges, r.Outputs = nil, slices.Clone(r.Outputs)
-		for k := range r.Outputs {
-			r.Outputs[k].Files = nil
-		}
-		if len(r.Inputs) > 0 {
-			found = append(found, r)
-		}
-	}
-	return found
 }

@@ -1,17 +1,14 @@
-package steps
+package runs
 
 import (
 	"context"
-	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
 
-	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/base/coord/backoff"
 	"fletch/internal/base/files/provider"
 	"fletch/internal/base/plan"
 )
@@ -29,9 +26,8 @@ type runTime struct {
 }
 
 const (
-	timesFormat   = 2                // format 1 is the same, but its writers would drop all but the last 2,000 runs
-	timesPrefix   = ".fletch-times." // the dot hides the file from readers of the directory
-	maxTimesSwaps = 50
+	timesFormat = 2                // format 1 is the same, but its writers would drop all but the last 2,000 runs
+	timesPrefix = ".fletch-times." // the dot hides the file from readers of the directory
 )
 
 var errTimesDamaged = errors.New("the times of the job's runs can't be read")
@@ -39,17 +35,15 @@ var errTimesDamaged = errors.New("the times of the job's runs can't be read")
 // KeepTime stores the time of a run's first try in plan.RunSpec.TimesDir, if the job has one. If the job is a later try
 // with another time, the error is a *plan.ResumeError. The job that is then made with the stored time gets a warning.
 // One that may not use the directory stops.
-func (j *Job) KeepTime(ctx context.Context) (warnings []string, err error) {
-	if run := j.Graph.Run; run.TimesDir == "" || run.Finishes {
+func KeepTime(ctx context.Context, g *plan.Graph, readOnly bool) (warnings []string, _ error) {
+	if g.Run.TimesDir == "" || g.Run.Finishes {
 		return nil, nil
 	}
-	first, err := j.firstTime(ctx)
-	pauses := backoff.Backoff{First: 5 * time.Millisecond, Max: 200 * time.Millisecond}
-	for swaps := 1; errors.Is(err, exec.ErrConflict) && swaps < maxTimesSwaps; swaps++ {
-		if err = pauses.Wait(ctx); err == nil {
-			first, err = j.firstTime(ctx)
-		}
-	}
+	var first int64
+	err := retryConflicts(ctx, func() (err error) {
+		first, err = firstTime(ctx, g, readOnly || g.Run.Redo)
+		return err
+	})
 	switch {
 	case errors.Is(err, errTimesDamaged):
 		return nil, fault.WithClass(fault.Permanent, err)
@@ -58,25 +52,19 @@ func (j *Job) KeepTime(ctx context.Context) (warnings []string, err error) {
 			"job.Submitted(), and the run's time can't be stored: name a writable directory (--checkpoints): %w", err)
 	case err != nil:
 		return nil, fmt.Errorf("store the time of the run: %w", err)
-	case first != j.Graph.Submitted:
+	case first != g.Submitted:
 		return nil, &plan.ResumeError{Submitted: first}
-	case j.Graph.Run.Backdated && !j.Graph.Run.Redo: // a scheduler may give each day's run the same name
+	case g.Run.Backdated && !g.Run.Redo: // a scheduler may give each day's run the same name
 		const text = "run %s keeps the time of its first try, %s, and the outputs that are named after that time: " +
 			"a new run needs a new --id"
-		return []string{fmt.Sprintf(text, j.Graph.Run.ID, time.Unix(0, first).UTC().Format(time.RFC3339))}, nil
+		return []string{fmt.Sprintf(text, g.Run.ID, time.Unix(0, first).UTC().Format(time.RFC3339))}, nil
 	}
 	return nil, nil
 }
 
 // firstTime returns the time of the run's first try. It stores the job's own time if there is none.
-func (j *Job) firstTime(ctx context.Context) (int64, error) {
-	g := j.Graph
-	folder, err := provider.FolderAt(ctx, g.Run.TimesDir)
-	if err != nil {
-		return 0, err
-	}
-	name := timesPrefix + timesHash(g.Job)
-	old, err := folder.Load(ctx, name)
+func firstTime(ctx context.Context, g *plan.Graph, readOnly bool) (int64, error) {
+	folder, old, err := loadTimes(ctx, g)
 	if err != nil {
 		return 0, err
 	}
@@ -85,8 +73,8 @@ func (j *Job) firstTime(ctx context.Context) (int64, error) {
 		return 0, fmt.Errorf("%w in %s: give them up with fletch runs abandon, without --id, and repeat no earlier "+
 			"run: %w", errTimesDamaged, folder, err)
 	}
-	own := runTime{Run: timesHash(fmt.Sprintf("%s/%x", g.Run.ID, g.Flags.Digest())), Submitted: g.Submitted}
-	byArguments := timesHash(g.Run.ID + "/" + g.Args) // as earlier releases have stored it
+	own := runTime{Run: hash(fmt.Sprintf("%s/%x", g.Run.ID, g.Flags.Digest())), Submitted: g.Submitted}
+	byArguments := hash(g.Run.ID + "/" + g.Args) // as earlier releases have stored it
 	switch i := slices.IndexFunc(times.Runs, func(r runTime) bool { return r.Run == own.Run || r.Run == byArguments }); {
 	case i < 0:
 		times.Runs = append(times.Runs, own)
@@ -98,10 +86,29 @@ func (j *Job) firstTime(ctx context.Context) (int64, error) {
 		return times.Runs[i].Submitted, nil
 	}
 	next, err := json.Marshal(times)
-	if err != nil || j.ReadOnly || g.Run.Redo {
+	if err != nil || readOnly {
 		return own.Submitted, err
 	}
-	return own.Submitted, folder.Swap(ctx, name, old, next)
+	return own.Submitted, folder.Swap(ctx, timesPrefix+hash(g.Job), old, next)
+}
+
+// DamagedTimes returns a function that removes the times of a job's runs if they can't be read, and otherwise nil.
+func DamagedTimes(ctx context.Context, g *plan.Graph) (reset func() error, _ error) {
+	if g.Run.TimesDir == "" {
+		return nil, nil
+	}
+	folder, text, err := loadTimes(ctx, g)
+	if _, damage := parseTimes(text); err != nil || damage == nil {
+		return nil, err
+	}
+	return func() error { return folder.Swap(ctx, timesPrefix+hash(g.Job), text, nil) }, nil
+}
+
+func loadTimes(ctx context.Context, g *plan.Graph) (folder provider.Folder, text []byte, err error) {
+	if folder, err = provider.FolderAt(ctx, g.Run.TimesDir); err == nil {
+		text, err = folder.Load(ctx, timesPrefix+hash(g.Job))
+	}
+	return folder, text, err
 }
 
 func parseTimes(text []byte) (times runTimes, err error) {
@@ -120,5 +127,3 @@ func parseTimes(text []byte) (times runTimes, err error) {
 	}
 	return times, nil
 }
-
-func timesHash(text string) string { return fmt.Sprintf("%.12x", sha256.Sum256([]byte(text))) }
