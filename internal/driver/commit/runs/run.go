@@ -184,8 +184,9 @@ type Output struct {
 	Quarantine []plan.Part  `json:"quarantine,omitempty"`
 	Consumes   []byte       `json:"consumes,omitempty"`
 	Update     *plan.Update `json:"update,omitempty"`
-	Inputs     []byte       `json:"inputs,omitempty"` // unless they are those of the run
-	Code       string       `json:"code,omitempty"`   // of the try, as in plan.RunSpec
+	Inputs     []byte       `json:"inputs,omitempty"`  // unless they are those of the run
+	Appends    bool         `json:"appends,omitempty"` // the job that commits it may have another mode
+	Code       string       `json:"code,omitempty"`    // of the try, as in plan.RunSpec
 }
 
 // State is how far an output has come.

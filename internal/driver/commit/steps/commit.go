@@ -104,7 +104,10 @@ func (r *run) commitDecided(ctx context.Context, n *plan.Node, o runs.Output, re
 	}
 	to := *n.Sink
 	to.Consumes, to.Update, to.Inputs = string(o.Consumes), o.Update, string(o.Inputs)
-	if o.Update != nil && o.Update.Repeats && to.Mode == plan.Create { // an ordinary job completes a redo
+	switch {
+	case o.Appends:
+		to.Mode = plan.Append
+	case o.Update != nil && o.Update.Repeats && to.Mode == plan.Create: // an ordinary job completes a redo
 		to.Mode = plan.Replace
 	}
 	err := named(n, r.sinkAs(n, o.ID, to).Commit(ctx, o.Parts, o.Quarantine))
