@@ -3,6 +3,7 @@
 package jobinput
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -198,7 +199,7 @@ func (l *Listing) Split(
 	if err := findCopied(ctx, g, splits); err != nil {
 		return nil, err
 	}
-	return splits, checkReplaced(g, splits)
+	return splits, cmp.Or(l.checkOwnOutputs(ctx, splits), checkReplaced(g, splits))
 }
 
 func (l *Listing) split(ctx context.Context, omits func(*listedSource, *listing.File) bool) (map[int][]plan.Split, error) {

@@ -76,7 +76,8 @@ func TestOutputInTheInput(t *testing.T) {
 		if c.listed != "" {
 			splits[0][0].Files = []plan.FileRange{{Path: c.listed}}
 		}
-		if err := jobinput.CheckReplaced(g, splits); fault.IsStop(err) != c.stops || err != nil && !c.stops {
+		err := jobinput.CheckOwnOutputs(t.Context(), g, splits)
+		if fault.IsStop(err) != c.stops || err != nil && !c.stops {
 			t.Errorf("%s and %s: got %v", c.pattern, c.output.Path, err)
 		}
 	}

@@ -15,11 +15,8 @@ import (
 )
 
 // checkReplaced returns an error if a job reads files from a directory that it replaces. If the job were repeated, its input would be
-// gone, unless the job writes a copy of it. It includes checkOwnOutputs.
+// gone, unless the job writes a copy of it.
 func checkReplaced(g *plan.Graph, splits map[int][]plan.Split) error {
-	if err := checkOwnOutputs(g, splits); err != nil {
-		return err
-	}
 	replaced := map[string]*plan.Node{} // by real path, with a slash
 	for _, n := range g.Sinks() {
 		if n.Sink.Mode != plan.Replace || n.WritesStdout() || strings.HasPrefix(n.Sink.Path, pathname.MemScheme) {

@@ -89,6 +89,12 @@ func (l *Ledger) View(ctx context.Context, r Run, s Scope) (*View, error) {
 	return v, cmp.Or(l.findSameName(ctx, v, r), l.findRestored(ctx, v, r.Job), l.findLoads(ctx, v, r.Job, s))
 }
 
+// HasJob reports whether a job has committed to the output.
+func (l *Ledger) HasJob(name string) bool {
+	_, has := l.head.Jobs[name]
+	return has
+}
+
 // knows reports whether a job has a position, perhaps without an entry.
 func (l *Ledger) knows(job string) bool {
 	isOwn := func(r plan.Root) bool { return r.Job == job }
