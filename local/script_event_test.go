@@ -79,9 +79,12 @@ func (s *script) fileEvent(verb, path string, words []string) error {
 		return os.CopyFS(s.path(words[0]), os.DirFS(path))
 	case "clone": // a copy that keeps the times
 		return clone(path, s.path(words[0]))
-	case "compact":
-		job := engine.NewJob("compact")
-		textio.WriteWith(textio.Read(job, path), path, sink.Replace(), sink.CopyOf(path))
+	case "compact": // OUTPUT [COPY]
+		job, to := engine.NewJob("compact"), path
+		if len(words) > 0 {
+			to = s.path(words[0])
+		}
+		textio.WriteWith(engine.Repartition(textio.Read(job, path), 1), to, sink.Replace(), sink.CopyOf(path))
 		_, err := local.Run(s.t.Context(), job, local.Config{Parallelism: 1})
 		return err
 	case "drop-ledger": // OUTPUT FILE...

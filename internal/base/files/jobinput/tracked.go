@@ -87,13 +87,13 @@ func (t *trackedFiles) findUnsampled(ctx context.Context) (err error) {
 				loaded = append(loaded, in)
 			}
 		}
-		has, err := p.Has(loaded)
+		evidence, err := p.Examine(ctx, loaded, o.View)
 		if err != nil {
 			return err
 		}
 		o.Unconsumed = nil
 		for i, in := range loaded {
-			if !has[i] {
+			if !evidence[i].Same {
 				o.Unconsumed = append(o.Unconsumed, in.Name)
 			}
 		}

@@ -60,6 +60,12 @@ func upstreamLedger(ctx context.Context, dir, location string) (*ledger.Ledger, 
 
 // trace adds what the ledgers upstream say about the parts to a position's evidence.
 func (t *trackedFiles) trace(ctx context.Context, p *ledger.Position, parts map[string][]int, all []ledger.Evidence) error {
+	holders := map[string]string{}
+	for dir, files := range parts {
+		for _, i := range files {
+			holders[t.Files[i].Name] = dir
+		}
+	}
 	for _, dir := range slices.Sorted(maps.Keys(parts)) {
 		var files []*ledger.Input
 		var evidence []*ledger.Evidence
@@ -67,7 +73,7 @@ func (t *trackedFiles) trace(ctx context.Context, p *ledger.Position, parts map[
 			files = append(files, &t.Files[i].Input)
 			evidence = append(evidence, &all[i])
 		}
-		if err := p.Trace(ctx, t.upstream[dir], files, evidence); err != nil {
+		if err := p.Trace(ctx, t.upstream[dir], files, evidence, holders); err != nil {
 			return err
 		}
 	}

@@ -28,15 +28,20 @@ func (l *Ledger) Lacks(ctx context.Context, r Run, key string, other *Ledger) ([
 		return nil, err
 	}
 	c := comparison{ledger: l, other: other, run: r, key: key, entries: map[string]*Entry{}, oldest: math.MaxInt64}
+	c.keys = map[string]bool{}
+	c.addKeys(r)
 	for _, e := range history.Entries {
 		c.add(history, e)
 	}
 	var lacked []*Entry
-	for _, e := range slices.Backward(theirs.Present()) {
-		if e.Job != r.Job {
+	present := theirs.Present()
+	first := slices.IndexFunc(present, func(e *Entry) bool { return e.Job == r.Job })
+	for i, e := range slices.Backward(present) {
+		hasFormerName := i < first && e.Tracked && theirs.SharesPosition(e, r.Job)
+		if e.Job != r.Job && !hasFormerName {
 			continue
 		}
-		if same := c.entries[e.ID()]; same != nil && same.Agreed && e.Agreed && same.Submitted == e.Submitted {
+		if same := c.same(e); same != nil && same.Agreed && e.Agreed && same.Submitted == e.Submitted {
 			if same.Repaired == e.Repaired && slices.Contains(e.Outputs, key) {
 				break
 			}
@@ -57,6 +62,7 @@ type comparison struct {
 	key           string
 	entries       map[string]*Entry // the latest of each run, by ID
 	oldest        int64             // the time of the first run whose rows the output has
+	keys          map[string]bool   // the run's outputs, and those of the entries, which include former addresses
 	replaced      int64             // the time of the latest run that has replaced all rows
 }
 
@@ -69,21 +75,30 @@ func (c *comparison) add(h *History, e *Entry) {
 	}
 	if e.Job == c.run.Job {
 		c.entries[e.ID()] = e
+		c.addKeys(e.Run)
 	}
 	if e.Job == c.run.Job && h.Has(e) {
 		c.oldest = min(c.oldest, e.Submitted)
 	}
 }
 
+// same returns the output's latest entry of a run of the job, or nil.
+func (c *comparison) same(e *Entry) *Entry {
+	if e.Job != c.run.Job {
+		return nil
+	}
+	return c.entries[e.ID()]
+}
+
 func (c *comparison) lacks(e *Entry) (bool, error) {
-	same := c.entries[e.ID()]
+	same := c.same(e)
 	_, isSkipped := c.ledger.head.Jobs[e.Job].Skips[e.ID()]
 	switch {
 	case max(e.Submitted, e.Repaired) < c.replaced:
 		return false, nil
 	case same != nil:
 		return same.Repaired < e.Repaired, nil
-	case isSkipped, e.Repair == plan.Rebuild && c.oldest < e.Submitted:
+	case isSkipped, e.Repair == plan.Rebuild && e.Job == c.run.Job && c.oldest < e.Submitted:
 		return true, nil
 	case e.Kind == Full:
 		return c.isOwed(e) && !c.ledger.Manifest.HasLabel(e.Label()), nil
@@ -92,10 +107,18 @@ func (c *comparison) lacks(e *Entry) (bool, error) {
 }
 
 // isOwed reports whether a load was for this output too, or would have been if the job had had it. Commands that each
-// have an output of their own, such as one for each customer, owe each other nothing.
+// have an output of their own, such as one for each customer, owe each other nothing. One with fewer outputs is none of
+// these: an output has moved, and another was added.
 func (c *comparison) isOwed(e *Entry) bool {
-	isForeign := func(key string) bool { return !slices.Contains(c.run.Outputs, key) }
-	return e.Name != "" && (slices.Contains(e.Outputs, c.key) || !slices.ContainsFunc(e.Outputs, isForeign))
+	isForeign := func(key string) bool { return !c.keys[key] }
+	hasOwnOutput := slices.ContainsFunc(e.Outputs, isForeign) && len(e.Outputs) >= len(c.run.Outputs)
+	return e.Name != "" && (slices.Contains(e.Outputs, c.key) || !hasOwnOutput)
+}
+
+func (c *comparison) addKeys(r Run) {
+	for _, key := range r.Outputs {
+		c.keys[key] = true
+	}
 }
 
 // lacksInput reports whether no run has given the output what an incremental one has read.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
+	"time"
 
 	"fletch/fault"
 	"fletch/internal/base/files/consumed"
@@ -29,7 +30,7 @@ type Proposal struct {
 	Accepts []consumed.Salt `json:"accepts,omitempty"`
 }
 
-// Unseen is Proposal.Seen of a job that has not looked at the ledger, because it commits whatever that says.
+// Unseen is Proposal.Seen of a job that has not looked at the ledger, because it has neither a name nor a position.
 const Unseen = -1
 
 // Encode returns the value of plan.Update.Entry.
@@ -94,8 +95,7 @@ func (l *Ledger) Begin(ctx context.Context, loc plan.Location, original Store) (
 		l.head = head{Format: format, Number: l.head.Number, Jobs: map[string]job{}, Entries: redone}
 	}
 	// A load has no roots, but another job must not take over the position with its files either.
-	isTracked := func(in Input) bool { return in.Use != Loaded }
-	loadsFiles := c.proposal.Tracked && slices.ContainsFunc(c.proposal.Inputs, isTracked)
+	loadsFiles := c.proposal.Tracked && loc.Consumes != ""
 	if loadsFiles || slices.ContainsFunc(loc.Update.Roots, isOfFiles) {
 		l.addReader(c.proposal)
 	}
@@ -127,22 +127,38 @@ func proposalIn(loc plan.Location) (p *Proposal, err error) {
 
 // admit returns an error if the ledger has gained an entry that would have changed the try's decision.
 func (l *Ledger) admit(ctx context.Context, p *Proposal, keepsPositions bool) error {
-	if p.Seen == Unseen {
+	if p.Seen == Unseen && !p.Replaces {
 		return nil
 	}
 	var rival *Entry
-	err := l.each(ctx, p.Seen, func(e *Entry) bool {
+	err := l.eachUnseen(ctx, p, func(e *Entry) {
 		erases := p.Replaces && keepsPositions && e.Kind == Incremental && e.Rows > 0
-		if erases || p.conflictsWith(e) {
-			rival = e
+		if p.overwritesLater(e) || p.Seen != Unseen && (erases || p.conflictsWith(e)) {
+			rival = cmp.Or(rival, e)
 		}
-		return rival == nil
 	})
 	if rival != nil {
 		return fault.Permanentf("%w since this one began (%v), so this one has published nothing: run it again",
 			manifest.ErrConflict, rival.Run)
 	}
 	return err
+}
+
+// eachUnseen visits the entries that a try has not seen. If it has not looked, these are the ones of the jobs that have
+// begun since its first try. An entry from the future only shows that some clock is wrong.
+func (l *Ledger) eachUnseen(ctx context.Context, p *Proposal, visit func(*Entry)) error {
+	return l.each(ctx, p.Seen, func(e *Entry) bool {
+		isLater := p.Submitted < e.Submitted && e.Submitted <= time.Now().UnixNano() && !p.Retry
+		if p.Seen == Unseen && !isLater {
+			return false
+		}
+		visit(e)
+		return true
+	})
+}
+
+func (p *Proposal) overwritesLater(e *Entry) bool {
+	return e.Job == p.Job && e.Submitted > p.Submitted && (p.Replaces && e.Replaces || p.Upserts)
 }
 
 func (p *Proposal) conflictsWith(e *Entry) bool {
@@ -152,10 +168,9 @@ func (p *Proposal) conflictsWith(e *Entry) bool {
 		return missesLoad || outdatesRepair
 	}
 	repeats := p.Kind == Full && p.sharesName(e.Run) && p.Repeats(e.Run)
-	overwritesLater := (p.Replaces && e.Replaces || p.Upserts) && e.Submitted > p.Submitted
 	mayOverlap := e.Kind != p.Kind && e.Kind != Copy
 	repairs := e.Repair != "" || p.Repair != ""
-	return repeats || overwritesLater || mayOverlap || repairs
+	return repeats || mayOverlap || repairs
 }
 
 func (p *Proposal) consumesInputOf(load *Entry) bool {

@@ -112,16 +112,8 @@ func (p *Position) Compare(ctx context.Context, files []Input, evidence []Eviden
 			return err
 		}
 		o.want(f, matches[i], repeated[i])
-		if evidence[i].Rival == "" || f.Head == "" {
-			continue
-		}
-		if has, err := source.HasRecords(ctx, i, f.length, f.Head); err != nil {
-			return err
-		} else if !has {
-			evidence[i].Rival = ""
-		}
 	}
-	if err := p.findOriginals(ctx, &o, source); err != nil {
+	if err := cmp.Or(p.matchRivalContents(ctx, files, evidence, source), p.findOriginals(ctx, &o, source)); err != nil {
 		return err
 	}
 	for i, f := range files {
@@ -137,6 +129,25 @@ func (p *Position) Compare(ctx context.Context, files []Input, evidence []Eviden
 		}
 	}
 	return nil
+}
+
+// matchRivalContents compares the files of a new job with those of the others. If it was renamed, they may have moved.
+func (p *Position) matchRivalContents(ctx context.Context, files []Input, evidence []Evidence, source Files) error {
+	if !p.IsNew {
+		return nil
+	}
+	rivals, err := p.findRivals(files, func(in Input) consumed.Entry { return contentMark(in.Head) })
+	for i, job := range rivals {
+		if job == "" {
+			continue
+		}
+		if has, err := source.HasRecords(ctx, i, files[i].length, files[i].Head); err != nil {
+			return err
+		} else if has {
+			evidence[i].Rival = cmp.Or(evidence[i].Rival, job)
+		}
+	}
+	return err
 }
 
 // UnnamedFile stands for a consumed file that no entry names.

@@ -136,6 +136,11 @@ func (r Run) Repeats(earlier Run) bool {
 	return r.HasOutputsOf(earlier) || r.Sources == earlier.Sources && Nested(r.Outputs, earlier.Outputs)
 }
 
+// HasInputOf reports whether two runs have the same sources and flags, apart from spellings and ignored flags.
+func (r Run) HasInputOf(other Run) bool {
+	return r.Sources == other.Sources && other.Flags != nil && len(r.Flags.ChangedSince(other.Flags)) == 0
+}
+
 // HasOutputsOf reports whether two runs have the same outputs.
 func (r Run) HasOutputsOf(other Run) bool {
 	return len(r.Outputs) == len(other.Outputs) && Nested(r.Outputs, other.Outputs)

@@ -23,6 +23,8 @@ type Evidence struct {
 	Repeats string
 	// Mixed says that it may be a compaction of both consumed and other parts.
 	Mixed bool
+	// Copied is another output that has rows of this part too, and whose parts are listed as well.
+	Copied string
 	// Load is the untracked load that has read it, or nil.
 	Load *Entry
 	// Rival is another job that has consumed it, unless that is known to make other rows.
@@ -53,7 +55,11 @@ func (p *Position) Examine(ctx context.Context, files []Input, v *View) ([]Evide
 			evidence[i] = p.explain(a, p.readings.ByName[files[i].Name])
 		}
 	}
-	return evidence, cmp.Or(p.matchLoads(ctx, files, evidence), p.matchRivals(files, evidence))
+	rivals, err := p.findRivals(files, Input.Entry)
+	for i, job := range rivals {
+		evidence[i].Rival = job
+	}
+	return evidence, cmp.Or(err, p.matchLoads(ctx, files, evidence))
 }
 
 // readHistory reads all pages once, for the position's readings and the arguments behind its salts.
@@ -84,13 +90,17 @@ func (p *Position) explain(a consumed.Query, readings []*Reading) Evidence {
 		e.Same = true
 		return e
 	}
-	e := Evidence{Changed: true}
+	e, wasEmpty := Evidence{Changed: true}, false
 	for _, r := range readings {
-		if r.IsRead() && r.Entry.Job == p.job {
-			e.Changed, e.Reader = r.Size > 0, &r.Entry.Run
+		switch {
+		case !r.IsRead() || r.Entry.Job != p.job:
+		case r.Size > 0:
+			e.Reader = &r.Entry.Run
+		case !r.Entry.IsUntracked():
+			wasEmpty = true
 		}
 	}
-	if !e.Changed { // it was empty
+	if wasEmpty && e.Reader == nil {
 		return Evidence{}
 	}
 	return e
@@ -103,24 +113,19 @@ func (p *Position) consumedUnder(a Arguments) Evidence {
 	return Evidence{Consumed: true, Other: &a}
 }
 
-func (p *Position) matchRivals(files []Input, evidence []Evidence) error {
-	entries := []func(Input) consumed.Entry{Input.Entry}
-	if p.IsNew { // the files of a renamed job may have moved too
-		entries = append(entries, func(in Input) consumed.Entry { return contentMark(in.Head) })
-	}
+// findRivals returns for each of some files another job whose position has an entry of it, if any.
+func (p *Position) findRivals(files []Input, entry func(Input) consumed.Entry) ([]string, error) {
+	jobs := make([]string, len(files))
 	for _, r := range p.rivals {
-		index := p.Index.In(consumed.SpaceOf(r.position), nil)
-		for _, entry := range entries {
-			answers, err := find(index, files, entry)
-			if err != nil {
-				return err
-			}
-			for i, a := range answers {
-				if a.Found() && files[i].Size > 0 {
-					evidence[i].Rival = cmp.Or(evidence[i].Rival, r.job)
-				}
+		answers, err := find(p.Index.In(consumed.SpaceOf(r.position), nil), files, entry)
+		if err != nil {
+			return nil, err
+		}
+		for i, a := range answers {
+			if a.Found() {
+				jobs[i] = cmp.Or(jobs[i], r.job)
 			}
 		}
 	}
-	return nil
+	return jobs, nil
 }

@@ -45,7 +45,7 @@ func (o *output) exercise() {
 		_, _ = p.Unsampled(ctx)
 		_, _ = p.FindStale(ctx, l, files)
 		if evidence, err := p.Examine(ctx, files, v); err == nil {
-			_ = p.Trace(ctx, l, []*ledger.Input{&files[3]}, []*ledger.Evidence{&evidence[3]})
+			_ = p.Trace(ctx, l, []*ledger.Input{&files[3]}, []*ledger.Evidence{&evidence[3]}, map[string]string{})
 			_ = p.Compare(ctx, files, evidence, movedApple{})
 		}
 	}

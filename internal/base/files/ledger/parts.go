@@ -43,12 +43,15 @@ type tracer struct {
 	*Position
 	upstream *Ledger
 	wanted   map[string]*lineage // by the name of a part in the output
+	holders  map[string]string   // see Trace
 }
 
 // Trace adds to the evidence about some files which of them are, or were compacted from, consumed parts of an output.
-// It sets Input.Part.
-func (p *Position) Trace(ctx context.Context, upstream *Ledger, files []*Input, evidence []*Evidence) error {
-	t := tracer{Position: p, upstream: upstream, wanted: map[string]*lineage{}}
+// It sets Input.Part. holders has the output of each listed part, and gains those that these were compacted from.
+func (p *Position) Trace(
+	ctx context.Context, upstream *Ledger, files []*Input, evidence []*Evidence, holders map[string]string,
+) error {
+	t := tracer{Position: p, upstream: upstream, wanted: map[string]*lineage{}, holders: holders}
 	lineages := make([]lineage, len(files))
 	for i, f := range files {
 		lineages[i].Evidence = *evidence[i]
@@ -65,6 +68,7 @@ func (p *Position) Trace(ctx context.Context, upstream *Ledger, files []*Input, 
 		if l.writer != nil {
 			files[i].Part = l.writer.part(strings.TrimPrefix(files[i].Name, upstream.Name))
 		}
+		evidence[i].Copied = l.Copied
 		if evidence[i].Same || evidence[i].Changed {
 			continue
 		}
@@ -88,6 +92,10 @@ func (t *tracer) visit(ctx context.Context, e *Entry) error {
 	markOf := func(f plan.Written) consumed.Entry { return partMark(e.part(f.Name)) }
 	answers, err := find(t.Index, found, markOf)
 	originals := map[string][]*lineage{} // by directory
+	var copied string
+	if e.Kind == Copy && len(found) > 0 {
+		copied = t.otherHolder(e)
+	}
 	for i := 0; i < len(found) && err == nil; i++ {
 		f, l := found[i], t.wanted[found[i].Name]
 		delete(t.wanted, f.Name)
@@ -103,8 +111,20 @@ func (t *tracer) visit(ctx context.Context, e *Entry) error {
 			}
 			l.originals = originals[dir]
 		}
+		l.Copied = copied
 	}
 	return err
+}
+
+// otherHolder returns another output that has rows which a compaction has read, if any.
+func (t *tracer) otherHolder(e *Entry) (other string) {
+	for _, in := range e.Inputs {
+		holder := cmp.Or(t.holders[in.Name], t.upstream.Name)
+		if t.holders[in.Name] = holder; holder != t.upstream.Name && in.Size > 0 {
+			other = holder
+		}
+	}
+	return other
 }
 
 // originalsOf returns the parts that a compaction has read in one directory of the output. The output may have moved
@@ -156,6 +176,7 @@ func (l *lineage) resolve(known map[*lineage]Evidence) Evidence {
 		hasUnread = hasUnread || !e.Consumed
 		all.Consumed = all.Consumed || e.Consumed
 		all.Mixed = all.Mixed || e.Mixed || e.Changed
+		all.Copied = cmp.Or(all.Copied, e.Copied)
 		all.Other = cmp.Or(all.Other, e.Other)
 		all.Load = cmp.Or(all.Load, e.Load)
 		all.Rival = cmp.Or(all.Rival, e.Rival)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -37,6 +38,9 @@ type Stale struct {
 	// Redo is the entry that has replaced them, and Readers are the runs to redo. If there are none, only a rebuild helps.
 	Redo    *Entry
 	Readers []Run
+	// Divided says that several runs have read parts in one directory, so that none of them can be redone alone.
+	Divided  bool
+	readerOf map[string]*Entry // by directory
 	// Accepted has the marks with which the position keeps the stale rows.
 	Accepted []consumed.Entry
 }
@@ -144,12 +148,15 @@ func (u *Upstream) addStale(all []*Stale, r *Reading, accepted consumed.Entry) [
 	}
 	i := slices.IndexFunc(all, func(s *Stale) bool { return s.Redo == redo })
 	if i < 0 {
-		i, all = len(all), append(all, &Stale{Upstream: u.Name, Redo: redo})
+		i, all = len(all), append(all, &Stale{Upstream: u.Name, Redo: redo, readerOf: map[string]*Entry{}})
 	}
 	s := all[i]
 	s.Accepted = append(s.Accepted, accepted)
 	if redo != nil {
+		dir := path.Dir(r.Name)
 		s.Readers = append(s.Readers, r.Entry.Run)
+		s.readerOf[dir] = cmp.Or(s.readerOf[dir], r.Entry)
+		s.Divided = s.Divided || s.readerOf[dir] != r.Entry
 	}
 	return all
 }

@@ -19,6 +19,7 @@ const (
 	stale       // it replaces a consumed part
 	repeated    // it begins with a consumed file
 	repeatedNew // or with another new one
+	copied      // it was compacted from new parts of another output
 	loaded      // an untracked load has read it
 	rival       // another job has consumed it
 	divided     // only some outputs have consumed it
@@ -78,10 +79,12 @@ func (c *chooser) judgeFor(f *File, output int) finding {
 		one.doubt = mixed
 	case !f.MayRepeat && e.Repeats != "":
 		one.doubt, one.was = repeated, e.Repeats
-	case e.Load != nil && !o.Upserts:
+	case e.Load != nil:
 		one.doubt, one.was = loaded, f.Name
 	case e.Rival != "":
 		one.doubt = rival
+	case e.Copied != "":
+		one.doubt = copied
 	case f.Repeats != "":
 		one.doubt, one.was = repeatedNew, f.Repeats
 	}

@@ -105,7 +105,7 @@ func TestIncrementalRun(t *testing.T) {
 		{"other arguments", factsOf(hasOtherArguments), "stop", "skipped", "read!"},
 		{"other arguments, but no bytes", factsOf(hasOtherArguments).with(noBytes), "skipped", "skipped", "skipped"},
 		{"loaded", factsOf(isLoaded), "stop", "adopted!", "read!"},
-		{"upsert of a loaded file", factsOf(isLoaded).with(upserts), "read", "read", "read"},
+		{"upsert of a loaded file", factsOf(isLoaded).with(upserts), "stop", "adopted!", "read!"},
 		{"of another job", factsOf(isOfRival), "stop", "adopted!", "read!"},
 		{"compacted with new rows", factsOf(isMixed), "stop", "adopted!", "read!"},
 

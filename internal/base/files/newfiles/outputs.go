@@ -91,7 +91,7 @@ func (c *chooser) whyUnknown(output int) string {
 	switch gone := slices.DeleteFunc(slices.Clone(o.Unconsumed), isListed); {
 	case missing > 0:
 		return "it has consumed files without recording their content, and the job does not find them all"
-	case len(gone) > 0 && !o.Upserts:
+	case len(gone) > 0:
 		return "they may be copies of " + names(gone, namesInErrors) + ", which an earlier run has loaded without " +
 			"recording their content"
 	}
@@ -127,6 +127,9 @@ func (c *chooser) checkStale() error {
 		what = fmt.Sprintf("the outputs have rows from parts of %s that a redo has replaced (%v)",
 			c.Stale[0].Upstream, c.Stale[0].Redo.Run)
 		advice = RedoAdvice(readers)
+	}
+	if slices.ContainsFunc(c.Stale, func(s *ledger.Stale) bool { return s.Divided }) {
+		advice = c.startOver()
 	}
 	switch {
 	case c.Adopt:

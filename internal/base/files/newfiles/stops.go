@@ -57,7 +57,7 @@ func (c *chooser) stop(findings []finding) error {
 			others = append(others, f.file.Name)
 		}
 		why, advice := c.explain(first, readersOf(byDoubt[d]))
-		if c.Loads && d != repeatedNew && d != divided {
+		if c.Loads && d != repeatedNew && d != copied && d != divided {
 			advice = RereadingAdvice + "; otherwise, " + advice
 		}
 		if len(others) > 0 {
@@ -110,6 +110,8 @@ func (c *chooser) explain(f finding, readers []ledger.Run) (why, advice string) 
 	case repeatedNew:
 		return fmt.Sprintf("begins with the content of %s, which is new too", f.was),
 			"if it repeats these rows, move one of the two away; if not, run the job once with --reread; " + equalFilesAdvice
+	case copied:
+		return CopiedRows(e.Copied)
 	case loaded:
 		return fmt.Sprintf("was part of the full load of %s by %v", f.output, e.Load.Run), eitherAdvice
 	case rival:
@@ -118,6 +120,11 @@ func (c *chooser) explain(f finding, readers []ledger.Run) (why, advice string) 
 		return fmt.Sprintf("has been consumed by %s, but not by %s", f.output, f.lacking),
 			"redo the runs that it lacks, as fletch runs list shows them; or " + c.startOver() + "; " + AdoptLagAdvice
 	}
+}
+
+// CopiedRows returns the cause and the way out if a part is a copy of rows that the job also finds in another output.
+func CopiedRows(other string) (why, advice string) {
+	return "is a copy of rows that " + other + " has too", "leave one of the two directories out of the job's input"
 }
 
 func consumedByRival(job, output string) string {

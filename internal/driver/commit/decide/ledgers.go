@@ -116,8 +116,8 @@ func describeRuns(entries []*ledger.Entry) string {
 func (d *decider) catchUp(entries []*ledger.Entry) string {
 	var lacked []ledger.Run
 	for _, e := range entries {
-		if e.Repair == plan.Rebuild {
-			return newfiles.RebuildAdvice
+		if e.Repair == plan.Rebuild || e.Job != d.graph.Job {
+			return d.startOver()
 		}
 		lacked = append(lacked, e.Run)
 	}

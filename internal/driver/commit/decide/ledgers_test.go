@@ -20,6 +20,7 @@ func restored(w *world) {
 
 // lacks adds a run that only another output has.
 func lacks(sink int, e ledger.Entry) change {
+	e.Job = "job"
 	return func(w *world) { w.Ledgers[sink].Lacks = append(w.Ledgers[sink].Lacks, &e) }
 }
 

@@ -92,14 +92,14 @@ func (d *decider) startAgain(other *runs.Run) error {
 	return nil
 }
 
-// failedBefore returns the labels of the runs with an output that began before the job's own, and have failed.
+// failedBefore returns the labels of the runs that began to replace an output before the job's own, and have failed.
 func (d *decider) failedBefore(key string) (labels []string) {
 	for _, other := range d.facts.Runs {
 		if other == d.own {
 			break
 		}
 		failed := other.Name != "" && !other.IsPending()
-		if failed && !other.Incremental && slices.Contains(other.Sinks, key) {
+		if failed && !other.Incremental && other.Follows[key] != nil {
 			labels = append(labels, other.Label(d.graph.Job))
 		}
 	}

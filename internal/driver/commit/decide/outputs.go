@@ -16,11 +16,13 @@ func (d *decider) chooseActions() error {
 		switch has := d.hasRun(n, o); {
 		case has || d.isOvertaken(n):
 			d.skip(n, o, has)
-		case !o.Pending() && d.spec.Finishes: // only the run's own command writes it
-			d.Actions[n.ID] = Skip
-		case o.State == runs.Published:
-			d.Gone = append(d.Gone, o.ID)
-		case o.State == runs.Begun:
+		case !o.Pending():
+			if o.State == runs.Published {
+				d.Gone = append(d.Gone, o.ID)
+			}
+			if d.spec.Finishes { // only the run's own command writes it
+				d.Actions[n.ID] = Skip
+			}
 		case d.mustGiveUp(n, o), recomputes && o.State != runs.Committing:
 			d.giveUp(n, o)
 			recomputes = true
@@ -72,9 +74,7 @@ func (d *decider) hasRun(n *plan.Node, o runs.Output) bool {
 // isOwnRun reports whether an entry of the run's name is of the same command, apart from spellings and ignored flags.
 func (d *decider) isOwnRun(e ledger.Entry) bool {
 	c := d.facts.Command
-	samePlaces := e.Sources == c.Sources && c.HasOutputsOf(e.Run)
-	sameFlags := e.Flags != nil && len(c.Flags.ChangedSince(e.Flags)) == 0
-	return samePlaces && sameFlags && !d.spec.Finishes
+	return c.HasInputOf(e.Run) && c.HasOutputsOf(e.Run) && !d.spec.Finishes
 }
 
 // mayHaveForgotten reports whether an output may no longer know the run's commit. Only names are kept for good.

@@ -24,7 +24,7 @@ func (d *decider) chooseRepair() (err error) {
 		return nil
 	}
 	isRebuilding := d.own.IsRepairing() && d.own.Repair == plan.Rebuild
-	if d.spec.Redo && isRebuilding && d.own.PendingIn(d.sinks) {
+	if d.spec.Redo && isRebuilding && d.own.PendingIn(d.sinks) || d.canFinishRepair() {
 		return errUnfinished
 	}
 	if err := d.passOthers(); err != nil {
@@ -105,6 +105,22 @@ func (d *decider) repeatsRepair() bool {
 	return lacking
 }
 
+// canFinishRepair reports whether an earlier try of the repair has staged all that some outputs lack. That is committed
+// first, or they would go on lacking it if this try failed.
+func (d *decider) canFinishRepair() bool {
+	isStuck := func(o runs.Output) bool {
+		n := d.sinks[o.Key]
+		return o.Pending() && (n == nil || d.isStuck(n, o))
+	}
+	isHalfCommitted := d.own.IsRepairing() && (d.own.Has(runs.Published) || d.own.Has(runs.Committing))
+	return isHalfCommitted && !slices.ContainsFunc(d.own.Outputs, isStuck)
+}
+
+// isStuck reports whether what a repair has staged for an output can't be committed.
+func (d *decider) isStuck(n *plan.Node, o runs.Output) bool {
+	return o.State == runs.Refused && !d.hasCommit(n, o) || d.mustGiveUp(n, o)
+}
+
 // finishRepair is what an ordinary job does about an unfinished repair. It never computes one.
 func (d *decider) finishRepair() error {
 	if !d.spec.Finishes {
@@ -112,8 +128,7 @@ func (d *decider) finishRepair() error {
 	}
 	for _, n := range d.graph.CommitOrder() {
 		o := d.own.Output(runs.Key(d.graph, n))
-		isRefused := o.State == runs.Refused && !d.hasCommit(n, o)
-		if o.Pending() && (isRefused || d.mustGiveUp(n, o)) {
+		if o.Pending() && d.isStuck(n, o) {
 			return fault.Stopf("the %s of %v has not written %s: repeat it (--id %s --%[1]s), or %[5]s",
 				d.own.Repair, d.own, n.Sink.Path, d.own.ID(), abandonAdvice(d.own))
 		}

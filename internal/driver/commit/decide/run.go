@@ -117,13 +117,17 @@ func (d *decider) otherArguments() error {
 func (d *decider) checkName() error {
 	computed, skipped := d.having(Compute), d.having(Skip)
 	isUnused := func(n *plan.Node) bool { return len(d.ledgerOf(n).SameName) == 0 }
+	hadSameOutputs := func(n *plan.Node) bool {
+		isSame := func(e ledger.Entry) bool { return d.facts.Command.HasOutputsOf(e.Run) }
+		return n.Replaces() && slices.ContainsFunc(d.ledgerOf(n).SameName, isSame)
+	}
 	lacksRows := func(n *plan.Node) bool { return isUnused(n) || !d.graph.OnlyNew() && !d.isRepeatedIn(n) }
 	switch {
 	case len(computed) == 0 || d.Partial || d.spec.Finishes:
 		return nil
 	case d.own != nil && d.own.Repair == plan.Rebuild:
 		return fault.Stopf("%v is a rebuild that has failed: add --rebuild to repeat it, or %s", d.own, abandonAdvice(d.own))
-	case len(skipped) == 0 && !slices.ContainsFunc(computed, isUnused):
+	case len(skipped) == 0 && (!slices.ContainsFunc(computed, isUnused) || slices.ContainsFunc(computed, hadSameOutputs)):
 		return d.otherArguments()
 	case len(skipped) > 0 && !slices.ContainsFunc(computed, lacksRows): // other commands have written the rest
 		for _, n := range computed {

@@ -22,7 +22,9 @@ func (c *chooser) chooseConsumed() error {
 			}
 			names := []string{name}
 			if name == "" {
-				names = c.replacements(o, r)
+				if names, err = c.replacements(o, r); err != nil {
+					return err
+				}
 			}
 			for _, name := range names {
 				c.Recorded[name], aliases[name] = ledger.Input{}, append(aliases[name], r.Names...)
@@ -43,15 +45,14 @@ func (c *chooser) chooseConsumed() error {
 	return nil
 }
 
-// replacements returns the parts with which a redo upstream has replaced a vanished file. If several runs have read the
-// old parts, the last one that is redone reads all new ones, so that no row is ever doubled.
-func (c *chooser) replacements(o *Output, r *ledger.Reading) []string {
+// replacements returns the parts with which a redo upstream has replaced a vanished file.
+func (c *chooser) replacements(o *Output, r *ledger.Reading) ([]string, error) {
 	for _, u := range c.Upstreams {
 		for _, in := range r.Names {
 			e := u.Replacement(in.Name)
 			seen := replacement{o, e, path.Dir(in.Name)}
 			if c.replaced[seen] {
-				return nil
+				return nil, nil
 			}
 			if fate, _ := u.Fate(e); fate != ledger.Live || e.Repair != plan.Redo || !c.covers(u, in.Name, e) {
 				continue
@@ -63,7 +64,7 @@ func (c *chooser) replacements(o *Output, r *ledger.Reading) []string {
 	if !c.needsNoFile(r) {
 		c.gone = append(c.gone, r)
 	}
-	return nil
+	return nil, nil
 }
 
 // replacement stands for all vanished parts in a directory that one redo has replaced.
@@ -73,23 +74,19 @@ type replacement struct {
 	dir    string
 }
 
-// newParts returns the listed parts of a redo upstream, unless another run has them, or still has their old rows.
-func (c *chooser) newParts(o *Output, u *ledger.Upstream, redo *ledger.Entry) []string {
-	waiting := map[string]*ledger.Entry{} // by directory
-	for _, r := range c.readings[o].All {
-		if r.IsRead() && c.isOther(o, r) && u.Replacement(r.Name) == redo {
-			waiting[path.Dir(r.Name)] = r.Entry
-		}
-	}
-	return slices.DeleteFunc(u.Parts(redo), func(name string) bool {
+// newParts returns the listed parts of a redo upstream that no run has read. They can't be divided among several runs.
+func (c *chooser) newParts(o *Output, u *ledger.Upstream, redo *ledger.Entry) ([]string, error) {
+	parts := slices.DeleteFunc(u.Parts(redo), func(name string) bool {
 		_, listed := c.listed[name]
-		if other := waiting[path.Dir(name)]; listed && other != nil {
-			c.warn("run %s has also read what the redo of %v has replaced: the new rows are missing until it is "+
-				"redone too", other.ID(), redo.Run)
-			return true
-		}
 		return !listed || slices.ContainsFunc(c.readings[o].ByName[name], (*ledger.Reading).IsRead)
 	})
+	for _, r := range c.readings[o].All {
+		isBeside := func(part string) bool { return path.Dir(part) == path.Dir(r.Name) }
+		if r.IsRead() && c.isOther(o, r) && u.Replacement(r.Name) == redo && slices.ContainsFunc(parts, isBeside) {
+			return nil, c.Refuse("run %s has also read what the redo of %v has replaced", r.Entry.ID(), redo.Run)
+		}
+	}
+	return parts, nil
 }
 
 // checkUnread returns an error if an output has a file's rows only from another run. names has its present name last.

@@ -176,7 +176,7 @@ func (t *Target) CheckNew(files []newfiles.File, chosen Choice) error {
 		replaced[name] = true
 	}
 	for _, f := range files {
-		if err := t.checkUndone(f); err != nil {
+		if err := t.checkReadElsewhere(f); err != nil {
 			return err
 		}
 		in := chosen.Recorded[f.Name]
@@ -199,15 +199,22 @@ func (t *Target) CheckNew(files []newfiles.File, chosen Choice) error {
 	return nil
 }
 
-// checkUndone refuses the redo of an undone run if a later one has read its file under another name.
-func (t *Target) checkUndone(f newfiles.File) error {
+// checkReadElsewhere stops a repair whose rows may also come from another file: a copy, or what a run has read since the
+// redone one was undone. A plain load was never compared with the positions of other jobs, so its redo is.
+func (t *Target) checkReadElsewhere(f newfiles.File) error {
 	for _, e := range f.Evidence {
 		original := e.Was
 		if !f.MayRepeat {
 			original = cmp.Or(original, e.Repeats)
 		}
-		if original != "" && t.isUndone() {
+		switch {
+		case e.Copied != "":
+			why, advice := newfiles.CopiedRows(e.Copied)
+			return fault.Stopf("input %s %s: %s", f.Name, why, advice)
+		case original != "" && t.isUndone():
 			return t.Refuse("an output has the rows of %s from %s", f.Name, original)
+		case e.Rival != "" && !t.rebuilds() && t.origins[0].IsUntracked():
+			return t.Refuse("job %s has consumed %s for the same output", e.Rival, f.Name)
 		}
 	}
 	return nil

@@ -72,7 +72,7 @@ func (t *Target) mayBeMeant(e *ledger.Entry) bool {
 		return !slices.ContainsFunc(o.History.Entries, func(its *ledger.Entry) bool { return its.Label() == e.Label() })
 	}
 	sharesOutputs := ledger.Nested(e.Outputs, t.Command.Outputs) || !slices.ContainsFunc(t.Outputs, lacksIt)
-	return e.Kind == ledger.Incremental || t.Recorded || sharesOutputs
+	return e.Kind == ledger.Incremental || t.Recorded || sharesOutputs || t.Command.HasInputOf(e.Run)
 }
 
 // findUndone looks for a run that no output has any more.
