@@ -33,11 +33,14 @@ type command struct {
 	redoes *run   // may be nil
 	code   int    // of its first try
 
-	run  string   // what the oracle calls the run of its latest try. Without an id, each try has its own
-	last pipeline // of that try
-	args []string // likewise
-	done bool     // that try has succeeded, or its user has given it up
+	run   string   // what the oracle calls the run of its latest try. Without an id, each try has its own
+	last  pipeline // of that try
+	args  []string // likewise
+	alive int      // counts its processes
+	done  bool     // that try has succeeded, or its user has given it up
 }
+
+func (c *command) isUnfinished() bool { return !c.done || c.alive > 0 }
 
 func (c *command) repairs() bool { return c.redoes != nil || c.mode == rebuild }
 
@@ -78,13 +81,13 @@ func (w *world) resumes(c *command) bool {
 	return w.setup.Has("resume") && c.job == mainJob && c.mode == "" && c.id == "" && w.resumable == c
 }
 
-// isUnfinished reports whether the latest try of a command of some jobs has not succeeded.
+// isUnfinished reports whether a command of some jobs is running, or its latest try has not succeeded.
 func (w *world) isUnfinished(jobs ...string) bool {
-	return slices.ContainsFunc(w.commands, func(c *command) bool { return !c.done && slices.Contains(jobs, c.job) })
+	return slices.ContainsFunc(w.commands, func(c *command) bool { return c.isUnfinished() && slices.Contains(jobs, c.job) })
 }
 
 func (w *world) isRepairing() bool {
-	return slices.ContainsFunc(w.commands, func(c *command) bool { return !c.done && c.repairs() })
+	return slices.ContainsFunc(w.commands, func(c *command) bool { return c.isUnfinished() && c.repairs() })
 }
 
 // run plays an event that tries a job's command once.
@@ -98,7 +101,8 @@ func (w *world) run(e script.Event) {
 		return
 	}
 	// A load reads copies as they are. Without a name, it leaves no trace in a database that has no state.
-	if w.supplier.hasCopies() || !e.Has("named") && slices.ContainsFunc(w.pipeline.outputs, (*output).isStateless) {
+	leavesNoTrace := !e.Has("named") && slices.ContainsFunc(w.pipeline.outputs, (*output).isStateless)
+	if w.supplier.hasCopies() || leavesNoTrace || e.Verb() == refresh && w.hidesReplacement() {
 		w.skip()
 		return
 	}
@@ -204,7 +208,9 @@ func (w *world) describe(c *command, j *job) oracle.Command {
 	if w.setup.Has("checkpoint") { // it may have the rows of an earlier try's code
 		d.Code = c.code
 	}
-	d.Cumulative = d.Tracked && !w.setup.Has("fresh")
+	if d.Tracked && !w.setup.Has("fresh") {
+		d.Series = fmt.Sprint(c.job, j.renamed)
+	}
 	if j.upstream != nil {
 		d.Source = j.upstream.name
 	}

@@ -45,9 +45,9 @@
 // # Limits
 //
 // Other tests cover clusters, Iceberg, PostgreSQL, connectors as sources, multipart uploads and quarantines. Histories
-// avoid what no recorded state can show: a file that is both renamed and changed, an unnamed load into a database
-// without state before an incremental run, a change of such a database before --resume, and another command for outputs
-// that are named after the job's time, or the loss of those times.
+// avoid what no recorded state can show: a file or an output upstream that is both renamed and changed, an unnamed load
+// into a database without state before an incremental run, a change of such a database before --resume, and another
+// command for outputs that are named after the job's time, or the loss of those times.
 //
 // This package is not an API.
 package runsim

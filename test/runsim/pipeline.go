@@ -126,7 +126,9 @@ func (w *world) setUp(e script.Event) {
 
 // addOutput can put an output inside the input.
 func (w *world) addOutput(e script.Event) {
-	if len(w.pipeline.outputs) >= maxOutputs {
+	// A plain job may write into its input once. If that output is dropped and stays there, it is input like any other.
+	isPlain := w.setup.Has("replace") && w.setup.Has("unnamed")
+	if len(w.pipeline.outputs) >= maxOutputs || e.Has("inside") && isPlain {
 		w.skip()
 		return
 	}

@@ -61,9 +61,12 @@ func (w *world) try(c *command, with pipeline, options script.Event) error {
 	if i := slices.IndexFunc(w.runs, func(r *run) bool { return r.name == name }); i >= 0 && c.redoes != nil {
 		c.redoes = w.runs[i]
 	}
+	if p.config.Resume && j.onlyNew { // it finishes the earlier run, and goes on to a new one
+		w.model.Start(w.describe(c, j))
+	}
 	if c.id != "" && !c.repairs() {
 		c.run = name
-	} else if c.run == "" || c.id == "" && !p.config.Resume {
+	} else if c.run == "" || c.id == "" && (!p.config.Resume || j.onlyNew) {
 		c.run = fmt.Sprint(cmp.Or(c.id, c.job), ".", p.number)
 	}
 	isRetry := c.args != nil && (c.id != "" || p.config.Resume)
@@ -73,6 +76,7 @@ func (w *world) try(c *command, with pipeline, options script.Event) error {
 	c.done, w.resumable = false, nil
 	w.noteConflicts(c)
 	p.name, p.try = c.run+p.flags(), w.model.Start(w.describe(c, j))
+	c.alive++
 	p.start(p)
 	return p.err
 }
@@ -85,6 +89,8 @@ func (w *world) noteConflicts(c *command) {
 		w.unusualIf(!suitsRedos(w.setup) || isReplaced || w.happened(obstaclesToRedos...), "redo")
 	case c.job == mainJob && appendsBlindly(w.setup):
 		w.unusualIf(w.happened("reject") || slices.ContainsFunc(w.facts, isFault), "retry")
+	case c.job == mainJob && w.setup.Has("replace"):
+		w.unusualIf(w.isRepairing(), "redo") // nothing is left to redo afterwards
 	case c.job == secondJob:
 		w.unusualIf(w.isRepairing(), secondJob) // its commit may outdate what that has staged
 	case c.job == downstreamJob:
@@ -224,6 +230,7 @@ func (p *process) main(ctx context.Context, self *sched.Process, use func(contex
 
 func (p *process) Ended(killed bool) {
 	w, c := p.world, p.command
+	c.alive--
 	switch outcome := p.exit(killed); {
 	case outcome == "succeeds":
 		c.done = true

@@ -45,6 +45,9 @@ func (w *world) insist(c *command) {
 	untried := slices.Concat(remedyNames[first:], remedyNames[:first], []string{"restart"}, remedyNames)
 	var last []string
 	err := w.persist(c, w.pipeline)
+	if err != nil && len(w.unusual) == 0 && w.repeatOthers(c) { // half a commit of another job may hold an output
+		err = w.persist(c, w.pipeline)
+	}
 	for err != nil && w.violation == nil {
 		if len(w.unusual) == 0 || len(untried) == 0 {
 			w.report(&oracle.Violation{Kind: "stuck", Detail: err.Error()})

@@ -51,8 +51,9 @@ func violation(kind, output string, r Record) *Violation {
 
 // Model follows one pipeline. Its times count its calls, from 1.
 type Model struct {
-	now, unusual int    // the present time, and that of the latest unusual event
-	tries        []*Try // by number; the first stands for other programs
+	now, unusual int             // the present time, and that of the latest unusual event
+	tries        []*Try          // by number; the first stands for other programs
+	first        map[string]*Try // by run
 	places       map[string]*place
 }
 
@@ -77,7 +78,7 @@ type state struct {
 type offer struct{ from, until, fate int }
 
 // New returns a model in which all places are empty.
-func New() *Model { return &Model{tries: []*Try{{}}, places: map[string]*place{}} }
+func New() *Model { return &Model{0, 0, []*Try{{}}, map[string]*Try{"": {}}, map[string]*place{}} }
 
 func (m *Model) tick() int {
 	m.now++
@@ -123,8 +124,7 @@ func (m *Model) Backup(name string) (restored func()) {
 	p := m.place(name)
 	copied := p.state
 	return func() {
-		p.state, p.reset = copied, m.tick()
-		p.durable = len(p.history)
+		p.state, p.reset, p.durable = copied, m.tick(), len(p.history)
 		m.Set(name, copied.rows, Withdrawn)
 	}
 }
@@ -149,7 +149,7 @@ func (m *Model) Revert(name string, rows []Row, byPowerCut bool) *Violation {
 
 // Command says what a user asks for.
 type Command struct {
-	Job, Source                           string
+	Job, Source, Series                   string // the last is the job's present name, if its runs share outputs
 	Run, Redoes                           string // the former is the same for all tries of a run or of a repair
 	Code                                  int
 	Outputs                               []string
@@ -158,7 +158,6 @@ type Command struct {
 	Rebuilds, GivesUp                     bool              // the latter, rows that it can't compute again
 	Named, Incremental, Replaces, Upserts bool
 	Tracked                               bool // it appends no input twice. Otherwise it writes all that it reads
-	Cumulative                            bool // all runs of its job write to the same outputs
 	Limited, MayIdle                      bool // it reads one new file, which may have no result
 }
 
@@ -175,7 +174,7 @@ type Try struct {
 // Start records that a command starts.
 func (m *Model) Start(c Command) *Try {
 	t := &Try{Command: c, Number: len(m.tries), start: m.tick()}
-	m.tries = append(m.tries, t)
+	m.tries, m.first[t.Run] = append(m.tries, t), cmp.Or(m.first[t.Run], t)
 	fixes := func(x *Try) bool { return x.Run == t.Run && (t.Incremental || !x.Doomed) }
 	t.since = m.tries[slices.IndexFunc(m.tries, fixes)].start
 	t.isRedone = m.anyTry(func(x *Try) bool { return x.Redoes == t.target() })
@@ -189,10 +188,6 @@ func (m *Model) Compute(t *Try) { t.computed = cmp.Or(t.computed, m.tick()) }
 func (c *Command) target() string { return cmp.Or(c.Redoes, c.Run) }
 
 func (c *Command) repairs() bool { return c.Redoes != "" || c.Rebuilds }
-
-func (m *Model) firstOf(run string) *Try {
-	return m.tries[slices.IndexFunc(m.tries, func(t *Try) bool { return t.Run == run })]
-}
 
 func (m *Model) anyTry(matches func(*Try) bool) bool { return slices.ContainsFunc(m.tries, matches) }
 
@@ -265,7 +260,8 @@ func (m *Model) removes(t *Try, name string, next *state, added, removed []Row) 
 		if isUpserted {
 			next.ghosts = append(slices.Clip(next.ghosts), r)
 		}
-		isRepaired := t.Redoes != "" && r.Run == t.Redoes || t.Rebuilds && (t.GivesUp || m.tries[r.Try].Job == t.Job)
+		isGivenUp := t.GivesUp && (t.Rebuilds || t.Replaces && r.Try == 0)
+		isRepaired := t.Redoes != "" && r.Run == t.Redoes || t.Rebuilds && m.tries[r.Try].Job == t.Job || isGivenUp
 		fate, isCovered := m.place(t.Source).offers[r.Record].fate, !t.Selects(r.Record) || m.has(t, *next, r.Record)
 		isExact := isRepaired && (fate >= Withdrawn || t.GivesUp || isCovered)
 		if mayGo := isExact || (m.overwrites(t, r) || isUpserted) && !m.isLate(t, r, fate == 0 && !isCovered); !mayGo {
@@ -280,14 +276,14 @@ func (m *Model) removes(t *Try, name string, next *state, added, removed []Row) 
 
 // overwrites reports whether a try replaces a row. A redo spares what was added to the rows of its run.
 func (m *Model) overwrites(t *Try, r Row) bool {
-	return t.Replaces && (t.Redoes == "" || m.tries[r.Try].Replaces || 0 < r.Try && r.Try < m.firstOf(t.Redoes).Number)
+	return t.Replaces && (t.Redoes == "" || m.tries[r.Try].Replaces || 0 < r.Try && r.Try < m.first[t.Redoes].Number)
 }
 
-// isLate reports whether a named run would overwrite a row of a later one, or one that it has overlooked.
+// isLate reports whether a named load would overwrite a row of a later one, or one that it has overlooked.
 func (m *Model) isLate(t *Try, r Row, overlooks bool) bool {
-	other := m.firstOf(r.Run)
+	other := m.first[r.Run]
 	precedes := func(x *Try) bool {
-		return x.Run == t.target() && m.unusual < x.start && 0 < x.computed && x.computed < other.start
+		return x.Run == t.target() && !x.Incremental && m.unusual < x.start && 0 < x.computed && x.computed < other.start
 	}
 	return t.Named && other.Named && r.Run != t.target() && (t.Replaces && overlooks || m.anyTry(precedes))
 }
@@ -333,28 +329,32 @@ func (m *Model) missing(t *Try, name string, s state, removed []Row) *Violation 
 	return nil
 }
 
-// has reports whether an output has the job's result for a record. That may be no row, if some try's code drops it.
+// has reports whether an output has the job's result for a record: a row, or none by some code or a later repair.
 func (m *Model) has(t *Try, s state, want Record) bool {
 	counts := func(r Row) bool {
 		isNewer := t.Upserts && r.ID == want.ID && r.File > want.File
 		return (r.Record == want || isNewer) && (t.Tracked || r.Run == t.target())
 	}
-	drops := func(x *Try) bool { return x.Job == t.Job && (!t.repairs() || x.start >= t.since) && x.Drops(want) }
+	drops := func(x *Try) bool {
+		deselects := x.start > t.since && (x.Rebuilds || x.Redoes == t.target()) && !x.Selects(want)
+		return x.Job == t.Job && (deselects || (!t.repairs() || x.start >= t.since) && x.Drops(want))
+	}
 	return slices.ContainsFunc(s.rows, counts) || slices.ContainsFunc(s.ghosts, counts) || m.anyTry(drops)
 }
 
 // spares reports whether a replacement may leave an output alone, because a later one has written it.
 func (m *Model) spares(t *Try, s state) bool {
-	rows, began := slices.Concat(s.rows, s.ghosts), m.firstOf(t.target()).start
+	rows, began := slices.Concat(s.rows, s.ghosts), m.first[t.target()].start
 	return t.Replaces && m.anyTry(func(x *Try) bool {
-		hasWritten := len(rows) == 0 || slices.ContainsFunc(rows, func(r Row) bool { return r.Try == x.Number })
-		return max(x.start, x.computed) > began && x.target() != t.target() && hasWritten
+		isIts := func(r Row) bool { return r.Try >= x.Number && r.Run == x.target() }
+		isLater := max(x.start, x.computed) > began && x.target() != t.target()
+		return isLater && (len(rows) == 0 || slices.ContainsFunc(rows, isIts))
 	})
 }
 
 // outdated finds a row that a try must not leave in an output.
 func (m *Model) outdated(t *Try, name string) *Violation {
-	p, first := m.place(name), m.firstOf(t.Run)
+	p, first := m.place(name), m.first[t.Run]
 	for _, r := range p.rows {
 		by, o := m.tries[r.Try], m.place(t.Source).offers[r.Record]
 		isOwn := r.Run == t.target() || t.Incremental && t.Redoes == "" && by.Job == t.Job && by.Tracked
@@ -377,10 +377,11 @@ func (m *Model) lagging(t *Try, name string) *Violation {
 			by, fate := m.tries[r.Try], m.place(t.Source).offers[r.Record].fate
 			reset := max(q.reset, p.reset)
 			isSettled := max(q.landed[r.Stamp], reset) < t.since || r.Run == t.Run && r.Try <= t.Number && reset < t.start
-			isOwed := t.Cumulative && by.Job == t.Job && by.Tracked && fate < Withdrawn && isSettled && !t.isRedone
-			isOlder := func(x Row) bool { return x.Run == r.Run && x.Try < m.firstOf(by.Run).Number }
+			hasOwnOutput := !by.Incremental && !slices.Contains(by.Outputs, name) && len(minus(by.Outputs, t.Outputs)) > 0
+			isOwed := t.Series != "" && by.Series == t.Series && !hasOwnOutput && fate < Withdrawn && isSettled
+			isOlder := func(x Row) bool { return x.Run == r.Run && x.Try < m.first[by.Run].Number }
 			lacksRedo := by.Redoes == r.Run && slices.Contains(q.rows, r) && slices.ContainsFunc(p.rows, isOlder)
-			if isOwed && (lacksRedo || !m.has(t, p.state, r.Record)) {
+			if isOwed && !t.isRedone && (lacksRedo || !m.has(t, p.state, r.Record)) {
 				return violation("lagging", name, r.Record)
 			}
 		}
@@ -388,12 +389,12 @@ func (m *Model) lagging(t *Try, name string) *Violation {
 	return nil
 }
 
-func filter(rows []Row, keeps func(Row) bool) []Row {
-	return slices.DeleteFunc(slices.Clone(rows), func(r Row) bool { return !keeps(r) })
+func filter[T any](all []T, keeps func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(x T) bool { return !keeps(x) })
 }
 
-func minus(rows, others []Row) []Row {
-	return filter(rows, func(r Row) bool { return !slices.Contains(others, r) })
+func minus[T comparable](all, others []T) []T {
+	return filter(all, func(x T) bool { return !slices.Contains(others, x) })
 }
 
 func count(in []Row, id int64) int { return len(filter(in, func(r Row) bool { return r.ID == id })) }

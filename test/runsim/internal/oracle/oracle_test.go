@@ -26,14 +26,20 @@ func commandOf(words []string) Command {
 	has := func(word string) bool { return slices.Contains(words, word) }
 	c := Command{
 		Job: "job", Run: words[0], Source: "in", Outputs: []string{"lake"}, Named: true,
-		Selects: func(Record) bool { return true }, Drops: func(Record) bool { return has("drops") },
+		Selects: func(Record) bool { return !has("none") }, Drops: func(Record) bool { return has("drops") },
 		Replaces: has("replace"), Upserts: has("upsert"), Limited: has("limit"), Rebuilds: has("rebuild"),
 	}
 	c.ReplacesAll = map[string]bool{"lake": c.Replaces}
 	c.Tracked = !c.Replaces && !has("unnamed")
-	c.Incremental, c.Cumulative = c.Tracked && !has("load"), c.Tracked
+	c.Incremental, c.GivesUp = c.Tracked && !has("load"), has("adopt")
+	if c.Tracked {
+		c.Series = "job"
+	}
 	if has("redo") {
 		c.Run, c.Redoes = "redo", c.Run
+	}
+	if has("other") {
+		c.Outputs = append(c.Outputs, "other")
 	}
 	if has("both") {
 		c.Outputs = append(c.Outputs, "db")
@@ -57,7 +63,7 @@ func judge(t *testing.T, story string) string {
 			try = m.Start(commandOf(rest))
 			try.Doomed = slices.Contains(rest, "bug")
 			m.Compute(try)
-		case "lake", "db":
+		case "lake", "db", "other":
 			v = m.Observe(verb, rowsOf(m, rest))
 		case "insert":
 			m.Set("lake", rowsOf(m, rest), Waived)
@@ -109,6 +115,15 @@ func TestRules(t *testing.T) {
 		first + "keep; start 1 redo; lake":                "erased",
 		first + "in a a2; start 1 redo; lake a@2":         "missing",
 		first + "insert a@1 x; start 2 rebuild; lake a@2": "erased",
+
+		first + "start 2 rebuild none; lake; ok; start 1; ok": "",
+		first + "start 2 rebuild none; lake; ok; start 3; ok": "missing",
+
+		"in a; start 1 load; lake a@1; keep; start 2 load both; ok":                               "lagging",
+		"in a; start 1 load other; lake a@1; keep; start 2 load both; ok":                         "",
+		"in a; start 1 other; lake a@1; keep; start 2 both; ok":                                   "lagging",
+		"in a; start 1 replace; lake a@1; ok; insert a@1 x; start 1 replace redo; lake a@2":       "erased",
+		"in a; start 1 replace; lake a@1; ok; insert a@1 x; start 1 replace redo adopt; lake a@2": "",
 
 		"in a; start 1; lake a@1; cut":                                                      "",
 		"in a; start 1; lake a@1 a@1":                                                       "doubled",
