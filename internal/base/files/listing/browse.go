@@ -10,8 +10,9 @@ import (
 	"fletch/internal/base/files/provider"
 )
 
-// Browse returns the files of one directory whose names begin with a prefix and come after a name, in order. Unlike the listing of an input, it
-// has hidden files too, and may be empty. prefix and options are as ResolveTable returns them. More than about most files are an error.
+// Browse returns the files of one directory whose names begin with a prefix and come after a name, in order. Unlike the
+// listing of an input, it has hidden files too, and may be empty. prefix and options are as ResolveTable returns them.
+// More than about most files are an error.
 func Browse(ctx context.Context, prefix, options, after string, most int) (found []provider.Object, err error) {
 	p, err := provider.For("input", prefix)
 	if err != nil {

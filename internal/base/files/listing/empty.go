@@ -16,7 +16,7 @@ import (
 // one. A hidden file may be a delivery that is under way. A store can't tell an empty directory from a wrong name.
 func IsEmptyDirectory(pattern string) bool {
 	path, err := localfs.Path(pattern)
-	if p, _ := provider.For("input", pattern); p != (provider.Local{}) || err != nil { //nolint:errcheck // Select reports it
+	if err != nil || provider.SchemeOf(pattern) != "" && provider.SchemeOf(pattern) != "file" {
 		return false
 	}
 	if _, err := localfs.StatCurrent(path); err != nil && glob.Is(path) && doublestar.ValidatePattern(path) {
