@@ -56,7 +56,7 @@ var planted = []file{
 		{"a reader of a table misses a redo", `«len(t.Revisions) == 0» ||`, "true", simulator},
 	}},
 	{"internal/driver/commit/steps/abandon.go", []safeguard{
-		{"an abandoned run stays staged", `«a.discard(ctx, n, o.ID)»`, "nil", scripts},
+		{"an abandoned run stays staged", `«a.discard(ctx, n, left.ID)»`, "nil", scripts},
 	}},
 	{"internal/driver/commit/decide/ledgers.go", []safeguard{
 		{"an output lags", `; «len(lacks) > 0» {`, "false", simulator},

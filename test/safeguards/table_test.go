@@ -85,7 +85,7 @@ var table = []file{
 	{"internal/driver/commit/runs/hold.go", []safeguard{
 		{"a decision after the listing", `if «Decisions(r.Graph, c.Runs, t) != t.Seen» ||`, "false", "TestDecisionAfterTheListing"},
 		{"the removal of decided data", `if i >= 0 && «o.protected()» {`, "false", "local.TestLaterRunCompletesTheCommit"},
-		{"a run that another command has completed", `|| «r.Graph.Run.Finishes» && mine.Name`, "false", "local.TestRetryOfARunThatAnotherCommandHasCompleted"},
+		{"a run that another command has completed", `:= «r.Graph.Run.Finishes» && mine.Name`, "false", "local.TestRetryOfARunThatAnotherCommandHasCompleted"},
 		{"a complete run with leftovers", `if «mine.Name == ""» && !mine.Stays`, "false", "local.TestResumeAfterAFailedCleanup"},
 	}},
 	{"internal/driver/commit/runs/try.go", []safeguard{

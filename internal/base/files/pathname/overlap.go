@@ -74,7 +74,7 @@ func (p Pattern) Overlap(output *plan.Location) Overlap {
 		return Apart
 	}
 	part := p.examplePart(output)
-	realBase, realDir := resolve(p.base), resolve(dir)
+	realBase, realDir := Resolve(p.base), Resolve(dir)
 	// The listing follows links, so it may also reach the output under the name that the job gives to it.
 	if !p.lists(realBase, realDir+part) && !p.lists(p.base, dir+part) {
 		return Apart
@@ -150,13 +150,13 @@ func option(options, key string) string {
 	return ""
 }
 
-// resolve follows the symbolic links in as much of an absolute path as exists. It does not change a URL.
-func resolve(name string) string {
+// Resolve follows the symbolic links in as much of an absolute path as exists. It does not change a URL.
+func Resolve(name string) string {
 	if !path.IsAbs(name) || name == "/" {
 		return name
 	}
 	if target, err := localfs.RealPath(name); err == nil {
 		return target
 	}
-	return path.Join(resolve(path.Dir(name)), path.Base(name))
+	return path.Join(Resolve(path.Dir(name)), path.Base(name))
 }

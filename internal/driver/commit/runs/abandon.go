@@ -9,7 +9,7 @@ import (
 
 // Seize makes the job the holder of a run that it is going to abandon, unless that has changed since the snapshot.
 // Until Abandon is called, a later job may still finish the run.
-func (s Snapshot) Seize(ctx context.Context, seen *Run, process string) error {
+func (s *Snapshot) Seize(ctx context.Context, seen *Run, process string) error {
 	if seen.Holder != nil {
 		if err := s.endLease(ctx, seen.Holder.Job); err != nil {
 			return err

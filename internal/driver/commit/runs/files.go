@@ -17,7 +17,8 @@ import (
 	"fletch/internal/base/plan"
 )
 
-// Files is what the first try of a run has listed, by source. A source whose patterns or conditions have changed with the code has no entry.
+// Files is what the first try of a run has listed, by source. A source whose patterns or conditions have changed with
+// the code has no entry.
 type Files map[string]listed
 
 // listed is what one source reads.
@@ -52,10 +53,12 @@ func DecodeFiles(text string) (f Files, inputs []byte, _ error) {
 	return f, inputs, nil
 }
 
-// nameBytes is the length of the hash of a name. If a file that arrives later has the hash of an original one, it is only read sooner.
+// nameBytes is the length of the hash of a name. If a file that arrives later has the hash of an original one, it is
+// only read sooner.
 const nameBytes = 8
 
-// absolute spells a name or a pattern as a cluster's job has it, because tries of one run may be both there and in one process.
+// absolute spells a name or a pattern as a cluster's job has it, because tries of one run may be both there and in one
+// process.
 func absolute(name string) string {
 	if abs, err := pathname.Absolute(name); err == nil {
 		return abs
@@ -131,7 +134,8 @@ func FilesOf(g *plan.Graph, splits map[int][]plan.Split, positions []*ledger.Pos
 	return files
 }
 
-// IsOriginal returns the function for jobinput.Scope, or nil if f is. partial says that the run has committed some outputs.
+// IsOriginal returns the function for jobinput.Scope, or nil if f is. partial says that the run has committed some
+// outputs.
 func (f Files) IsOriginal(g *plan.Graph, partial bool) func(source *plan.Node, name string) bool {
 	if f == nil {
 		return nil
@@ -154,7 +158,9 @@ func (f Files) IsOriginal(g *plan.Graph, partial bool) func(source *plan.Node, n
 
 func (l listed) has(name string) bool {
 	wanted := nameHash(name)
-	_, found := sort.Find(len(l.Names)/nameBytes, func(i int) int { return strings.Compare(wanted, string(l.Names[i*nameBytes:][:nameBytes])) })
+	_, found := sort.Find(len(l.Names)/nameBytes, func(i int) int {
+		return strings.Compare(wanted, string(l.Names[i*nameBytes:][:nameBytes]))
+	})
 	return found
 }
 

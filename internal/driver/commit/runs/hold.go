@@ -15,8 +15,9 @@ import (
 // ErrNotHeld is wrapped by the error of a job that no longer holds its run.
 var ErrNotHeld = errors.New("another job has taken over the run")
 
-// Claim makes the job the holder of its run, and takes over from the dead holders of all runs. own are the outputs that the job is going to begin.
-// It returns what other tries have left in the job's outputs. The caller removes that, and calls Forget.
+// Claim makes the job the holder of its run, and takes over from the dead holders of all runs. own are the outputs that
+// the job is going to begin. It returns what other tries have left in the job's outputs. The caller removes that, and
+// calls Forget.
 func (r Record) Claim(ctx context.Context, t Try, files Files, own []Output, process string) (left []Output, err error) {
 	for _, job := range t.Dead { // first, because afterwards nothing names them
 		if err := r.endLease(ctx, job); err != nil {
@@ -44,7 +45,8 @@ func (r Record) Claim(ctx context.Context, t Try, files Files, own []Output, pro
 	return left, err
 }
 
-// Note adds the job's run, which has a name, after its listing has failed. So it keeps its time, and its place before later runs.
+// Note adds the job's run, which has a name, after its listing has failed. So it keeps its time, and its place before
+// later runs.
 func (r Record) Note(ctx context.Context, t Try) error {
 	id := Identity{r.Graph.Run.ID, r.Graph.Args, r.Graph.Submitted}
 	return r.update(ctx, func(c *content) error {
@@ -88,7 +90,8 @@ func (r Record) claim(c *content, t Try, files Files, own []Output, process stri
 	if mine.Follows == nil {
 		mine.Follows = t.Follows
 	}
-	mine.Stays = len(t.Overtaken) > 0 || r.Graph.Run.Finishes && mine.Name == "" && !r.Graph.OnlyNew()
+	completesPlainRun := r.Graph.Run.Finishes && mine.Name == "" && !r.Graph.OnlyNew()
+	mine.Stays = len(t.Overtaken) > 0 || completesPlainRun
 	mine.Holder = &holder{Job: r.Job, Lease: lease.New(r.Graph.Run.Lease, process), Exclusive: r.Graph.Exclusive()}
 	mine.Outputs = slices.DeleteFunc(mine.Outputs, func(o Output) bool { return indexOf(own, o.ID) >= 0 })
 	mine.Outputs = append(mine.Outputs, own...)
@@ -218,8 +221,8 @@ func (r Record) Finished(ctx context.Context, t Try) (bool, error) {
 	return err == nil && c.find(func(run *Run) bool { return run.Identity == t.Run || run.Holder != nil }) == nil, err
 }
 
-// Removable returns the outputs for which the job, once it has ended, may remove what is staged. own are those that it has begun. With recorded, they
-// count only if the record has them.
+// Removable returns the outputs for which the job, once it has ended, may remove what is staged. own are those that it
+// has begun. With recorded, they count only if the record has them.
 func (r Record) Removable(ctx context.Context, own []Output, recorded bool) ([]Output, error) {
 	c, _, err := r.load(ctx)
 	if err != nil {
@@ -259,7 +262,8 @@ func (r Record) Release(ctx context.Context, succeeded bool, cleaned []Output, s
 		mine := c.held(r.Job)
 		if mine != nil {
 			mine.Holder = nil
-			// What is left of a complete run without a name is garbage: the next command is a new run, even with --resume.
+			// What is left of a complete run without a name is garbage: the next command is a new run, even with
+			// --resume.
 			if mine.Name == "" && !mine.Stays && !mine.IsPending() {
 				mine.withdraw()
 			}

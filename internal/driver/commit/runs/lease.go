@@ -27,8 +27,8 @@ func (r Record) Renew(ctx context.Context) error {
 	if len(old) > 0 {
 		return ignoreConflict(r.Store.Swap(ctx, key, old, []byte(rand.Text())))
 	}
-	// The first renewal creates the key. It looks before and after, because nothing else would remove it once the job has
-	// ended.
+	// The first renewal creates the key. It looks before and after, because nothing else would remove it once the job
+	// has ended.
 	held, err := r.Held(ctx)
 	if held != nil {
 		if err := ignoreConflict(r.Store.Swap(ctx, key, nil, []byte(rand.Text()))); err != nil {
@@ -80,8 +80,8 @@ type Snapshot struct {
 }
 
 // Read reads the record. In its result, all holders count as gone.
-func (r Record) Read(ctx context.Context) (s Snapshot, err error) {
-	s.Record = r
+func (r Record) Read(ctx context.Context) (s *Snapshot, err error) {
+	s = &Snapshot{Record: r}
 	s.content, _, err = r.load(ctx)
 	for _, run := range s.Runs {
 		if run.Holder != nil {
@@ -92,7 +92,7 @@ func (r Record) Read(ctx context.Context) (s Snapshot, err error) {
 }
 
 // CheckUnused returns an error if an earlier try had the job's ID. The job would take what that has staged for its own.
-func (s Snapshot) CheckUnused() error {
+func (s *Snapshot) CheckUnused() error {
 	isStaged := func(n *plan.Node) bool { return s.HasStaged(publish.OutputID(s.Job, n.ID)) }
 	if s.held(s.Job) != nil || slices.ContainsFunc(s.Graph.Sinks(), isStaged) {
 		return fault.Permanentf("job ID %s belongs to an earlier try that has not finished: choose another ID", s.Job)
@@ -100,19 +100,18 @@ func (s Snapshot) CheckUnused() error {
 	return nil
 }
 
-// Held reports whether any run has a holder.
-func (s Snapshot) Held() bool { return len(s.Dead) > 0 }
-
-// Watch finds out which of the holders are gone, and returns the record as it is then. announce is called for each job that it watches, and its
-// result when that is over.
-func (s Snapshot) Watch(ctx context.Context, announce func(job string) (stop func() bool)) (_ Snapshot, err error) {
-	r := s.Record
+// Watch finds out which of the holders are gone, and then reads the record again. announce is called for each job that
+// it watches, and its result when that is over.
+func (s *Snapshot) Watch(ctx context.Context, announce func(job string) (stop func() bool)) (err error) {
+	if len(s.Dead) == 0 {
+		return nil
+	}
 	expired := make([]string, len(s.Dead))
 	var watching errgroup.Group
 	for i, job := range s.Dead {
 		watching.Go(func() error {
 			defer announce(job)()
-			read := func(ctx context.Context) (lease.Lease, error) { return r.leaseOf(ctx, job) }
+			read := func(ctx context.Context) (lease.Lease, error) { return s.leaseOf(ctx, job) }
 			seen, err := read(ctx)
 			if err != nil || seen == (lease.Lease{}) {
 				return err
@@ -125,9 +124,9 @@ func (s Snapshot) Watch(ctx context.Context, announce func(job string) (stop fun
 		})
 	}
 	if err := watching.Wait(); err != nil {
-		return s, err
+		return err
 	}
 	s.Dead = slices.DeleteFunc(expired, func(job string) bool { return job == "" })
-	s.content, _, err = r.load(ctx)
-	return s, err
+	s.content, _, err = s.load(ctx)
+	return err
 }

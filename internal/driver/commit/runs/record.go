@@ -19,7 +19,8 @@ import (
 	"fletch/internal/base/plan"
 )
 
-// Record is the record of the runs of one job, as one of its tries uses it. Its methods block, and may be called concurrently.
+// Record is the record of the runs of one job, as one of its tries uses it. Its methods block, and may be called
+// concurrently.
 type Record struct {
 	Store Store
 	Graph *plan.Graph
@@ -35,8 +36,8 @@ type content struct {
 func hash(text string) string { return fmt.Sprintf("%.12x", sha256.Sum256([]byte(text))) }
 
 const (
-	// format is the only one that is written. The earlier ones are read alike, but their readers would drop parts of the
-	// staged entries.
+	// format is the only one that is written. The earlier ones are read alike, but their readers would drop parts of
+	// the staged entries.
 	format   = 3
 	maxBytes = provider.MaxValueBytes
 	// maxRuns is how many runs without a holder or a decision the record keeps.
@@ -89,10 +90,10 @@ func (r Record) load(ctx context.Context) (c content, text []byte, err error) {
 		return c, nil, fmt.Errorf("read the record of the job's runs: %w", err)
 	}
 	if c, err = parse(text); c.Format > format {
-		return c, nil, fault.Permanentf("the record %v %w: build the job with a later release of Fletch: %w",
+		return content{}, nil, fault.Permanentf("the record %v %w: build the job with a later release of Fletch: %w",
 			r, ErrDamaged, err)
 	} else if err != nil {
-		return c, nil, fault.Stopf("the record %s in %s %w, so the job can't tell what its unfinished runs have "+
+		return content{}, nil, fault.Stopf("the record %s in %s %w, so the job can't tell what its unfinished runs have "+
 			"published: give them up with fletch runs abandon, without --id: %w",
 			r.key(), r.Store, ErrDamaged, err)
 	}
@@ -159,12 +160,6 @@ func (c *content) find(matches func(*Run) bool) *Run {
 		return c.Runs[i]
 	}
 	return nil
-}
-
-// Unfinished reports whether the record has a run that has not finished its commit to the job's outputs.
-func (r Record) Unfinished(ctx context.Context) (bool, error) {
-	c, _, err := r.load(ctx)
-	return c.find(func(run *Run) bool { return run.PendingIn(Sinks(r.Graph)) }) != nil, err
 }
 
 // Store holds values by key: a provider.Folder, or the destination of a connector. An empty value is none.

@@ -45,8 +45,8 @@ type Run struct {
 	Follows  Predecessors `json:"follows,omitempty"`
 	// Inputs is plan.Location.Inputs of the try that has first decided to commit.
 	Inputs []byte `json:"inputs,omitempty"`
-	// Stays keeps a run that has succeeded, because its outputs would not keep a repetition from writing them: another command has completed a run
-	// without a name, or the run has skipped an output that a later one has replaced.
+	// Stays keeps a run that has succeeded, because its outputs would not keep a repetition from writing them: another
+	// command has completed a run without a name, or the run has skipped an output that a later one has replaced.
 	Stays bool `json:"stays,omitempty"`
 	// Stranded says that it has no name, and is kept only for outputs that its command has dropped.
 	Stranded bool `json:"stranded,omitempty"`

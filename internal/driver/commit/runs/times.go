@@ -75,7 +75,8 @@ func firstTime(ctx context.Context, g *plan.Graph, readOnly bool) (int64, error)
 	}
 	own := runTime{Run: hash(fmt.Sprintf("%s/%x", g.Run.ID, g.Flags.Digest())), Submitted: g.Submitted}
 	byArguments := hash(g.Run.ID + "/" + g.Args) // as earlier releases have stored it
-	switch i := slices.IndexFunc(times.Runs, func(r runTime) bool { return r.Run == own.Run || r.Run == byArguments }); {
+	isOwn := func(r runTime) bool { return r.Run == own.Run || r.Run == byArguments }
+	switch i := slices.IndexFunc(times.Runs, isOwn); {
 	case i < 0:
 		times.Runs = append(times.Runs, own)
 	case times.Runs[i].Submitted == own.Submitted:

@@ -36,8 +36,8 @@ func (t Try) corrects(r *Run) bool { return t.Corrects != nil && r.Identity == *
 
 func (t Try) hasCommandOf(r *Run) bool { return r.Name == t.Run.Name && r.Args == t.Run.Args }
 
-// Predecessors has the labels of the runs whose result a run may replace, by the key of the sink: the one that its first
-// try has found there, and the failed ones before it.
+// Predecessors has the labels of the runs whose result a run may replace, by the key of the sink: the one that its
+// first try has found there, and the failed ones before it.
 type Predecessors map[string][]string
 
 // CheckIdle returns a plan.BusyError if a holder that is alive is in the way of a job. own may be nil.
@@ -48,9 +48,11 @@ func CheckIdle(g *plan.Graph, all []*Run, dead []string, own *Run) error {
 			continue
 		}
 		sameCommand := other.Args == g.Args
-		if other == own || h.Exclusive && g.Exclusive() || other.PendingIn(Sinks(g)) || g.Run.Resume && sameCommand {
-			same := other == own && sameCommand && g.Run.ID != "" && !g.Run.Finishes &&
-				other.Repair == "" && g.Repair() == "" // another repair may have other code
+		mayBeOwn := other == own || g.Run.Resume && sameCommand
+		if mayBeOwn || h.Exclusive && g.Exclusive() || other.PendingIn(Sinks(g)) {
+			isNamedTry := g.Run.ID != "" && !g.Run.Finishes
+			repairs := other.Repair != "" || g.Repair() != "" // another repair may have other code
+			same := other == own && sameCommand && isNamedTry && !repairs
 			return fault.WithClass(fault.Permanent, &plan.BusyError{Job: h.Job, Same: same})
 		}
 	}

@@ -82,23 +82,20 @@ type abandoner struct {
 }
 
 // watch returns the record, once it knows which holders are gone.
-func (a *abandoner) watch(ctx context.Context) (s runs.Snapshot, err error) {
+func (a *abandoner) watch(ctx context.Context) (*runs.Snapshot, error) {
 	if _, err := runs.KeepTime(ctx, a.Graph, true); err != nil {
-		return s, err
+		return nil, err
 	}
-	if a.record, err = a.openRecord(ctx); err != nil || a.record == nil {
-		return s, err
+	s, err := a.readRecord(ctx)
+	switch {
+	case OfConnector(err):
+		return nil, fmt.Errorf("%v holds the record of the job's runs: if it is gone for good, so is the unfinished "+
+			"run. Then remove that output from the job, and redo what fletch runs list shows as missing: %w", s.Store, err)
+	case s == nil || err != nil:
+		return &runs.Snapshot{}, err
 	}
-	s, err = a.record.Read(ctx)
-	if OfConnector(err) {
-		return s, fmt.Errorf("%v holds the record of the job's runs: if it is gone for good, so is the unfinished run. "+
-			"Then remove that output from the job, and redo what fletch runs list shows as missing: %w",
-			a.record.Store, err)
-	}
-	if err != nil || !s.Held() {
-		return s, err
-	}
-	return s.Watch(ctx, a.announce)
+	a.record = &s.Record
+	return s, s.Watch(ctx, a.announce)
 }
 
 // keys returns those of the run's outputs, in the order of their commits.
@@ -138,26 +135,18 @@ func (a *abandoner) giveUp(ctx context.Context) error {
 
 // settleOutput removes what the run has staged for an output, and says whether that has the run's rows.
 func (a *abandoner) settleOutput(ctx context.Context, key string) report.AbandonedOutput {
+	staged := slices.DeleteFunc(slices.Clone(a.target.Outputs), func(o runs.Output) bool { return o.Key != key })
 	o := a.target.Output(key)
-	if o.Key = key; o.ID == "" { // an earlier call may have given up a commit that had happened
-		if i := slices.IndexFunc(a.target.Outputs, func(left runs.Output) bool { return left.Key == key }); i >= 0 {
-			o.ID = a.target.Outputs[i].ID
-		}
+	if o.Key = key; o.ID == "" && len(staged) > 0 { // an earlier call may have given up a commit that had happened
+		o.ID = staged[0].ID
 	}
-	out := report.AbandonedOutput{State: recordedState(o)}
 	n := o.SinkIn(a.Graph)
 	if n == nil {
-		out.Error = "the job no longer has this output"
-		return out
+		return report.AbandonedOutput{State: recordedState(o), Error: "the job no longer has this output"}
 	}
-	ctx, cancel := context.WithTimeout(ctx, outputTimeout)
-	defer cancel()
-	out.Path = n.Sink.Path
-	state, err := "", a.discardAll(ctx, n, key)
-	if err == nil {
-		state, err = a.ask(ctx, n, o)
-	}
-	if out.State = cmp.Or(state, out.State); err != nil {
+	state, err := a.discardAndAsk(ctx, n, o, staged)
+	out := report.AbandonedOutput{Path: n.Sink.Path, State: cmp.Or(state, recordedState(o))}
+	if err != nil {
 		out.Error = mask.Own().Text(err.Error())
 	}
 	return out
@@ -170,21 +159,18 @@ func recordedState(o runs.Output) string {
 	return cmp.Or(states[o.State], missing)
 }
 
-func (a *abandoner) discardAll(ctx context.Context, n *plan.Node, key string) error {
-	for _, o := range a.target.Outputs {
-		if o.Key != key || o.ID == "" {
-			continue
+// discardAndAsk returns the state of an output once nothing is staged for it, or nothing if the output can't tell.
+func (a *abandoner) discardAndAsk(
+	ctx context.Context, n *plan.Node, o runs.Output, staged []runs.Output,
+) (state string, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, outputTimeout)
+	defer cancel()
+	for _, left := range staged {
+		if err := a.discard(ctx, n, left.ID); err != nil {
+			return "", err
 		}
-		if err := a.discard(ctx, n, o.ID); err != nil {
-			return err
-		}
-		a.cleaned = append(a.cleaned, o)
+		a.cleaned = append(a.cleaned, left)
 	}
-	return nil
-}
-
-// ask returns the state of an output, or nothing if the output can't tell.
-func (a *abandoner) ask(ctx context.Context, n *plan.Node, o runs.Output) (state string, _ error) {
 	if n.WritesFiles() && o.ID != "" {
 		if has, err := publish.PublishedBy(ctx, n.Sink.Path, o.ID); err != nil {
 			return "", err
@@ -192,7 +178,8 @@ func (a *abandoner) ask(ctx context.Context, n *plan.Node, o runs.Output) (state
 			return published, nil
 		}
 	}
-	if !n.StoresState() || !n.WritesFiles() && a.target.Name == "" && !a.target.Incremental {
+	isPlain := a.target.Name == "" && !a.target.Incremental
+	if !n.StoresState() || !n.WritesFiles() && isPlain {
 		return "", nil
 	}
 	l, err := a.openLedger(ctx, n)

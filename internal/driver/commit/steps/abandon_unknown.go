@@ -1,6 +1,7 @@
 package steps
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -69,14 +70,10 @@ func (j *Job) findLeftovers(ctx context.Context) (found []leftover, known []*run
 			}
 		}
 	}
-	var snapshot runs.Snapshot
-	record, err := j.reader("any").openRecord(ctx) // a job with a name has one wherever any has
-	if record != nil {
-		snapshot, err = record.Read(ctx)
-	}
+	snapshot, err := j.reader("any").readRecord(ctx) // a job with a name has one wherever any has
+	snapshot = cmp.Or(snapshot, &runs.Snapshot{})
 	if errors.Is(err, runs.ErrDamaged) {
-		snapshot.Runs = nil
-		reset := func() error { return record.Reset(ctx) }
+		reset := func() error { return snapshot.Reset(ctx) }
 		found = append(found, leftover{"the unreadable record of the job's runs", reset})
 	} else if err != nil {
 		return nil, nil, err

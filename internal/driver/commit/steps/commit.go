@@ -17,9 +17,10 @@ import (
 
 // Each sink commits atomically, but a job's sinks do not commit together, and a commit is never undone. Invariants:
 //
-//  1. Every try commits the sinks in the same order, and passes a sink only when that is published. So after any crash, the published sinks
-//     are a prefix of that order.
-//  2. Committing a published sink again changes nothing. So a try always begins with the first sink. The record of the run is for later jobs.
+//  1. Every try commits the sinks in the same order, and passes a sink only when that is published. So after any crash,
+//     the published sinks are a prefix of that order.
+//  2. Committing a published sink again changes nothing. So a try always begins with the first sink. The record of the
+//     run is for later jobs.
 //  3. A sink is reported as unpublished only with proof, because the user will then write its records again: see
 //     provesUnpublished.
 
@@ -147,5 +148,7 @@ func (r *run) stateAfter(n *plan.Node, o runs.Output, got sinkOutcome) runs.Stat
 
 // commitOrder returns the sinks that the job commits, with those that an earlier try has staged.
 func (r *run) commitOrder() []*plan.Node {
-	return slices.DeleteFunc(r.Graph.CommitOrder(), func(n *plan.Node) bool { return !r.Graph.Commits(n.ID) && !slices.Contains(r.Inherited, n.ID) })
+	return slices.DeleteFunc(r.Graph.CommitOrder(), func(n *plan.Node) bool {
+		return !r.Graph.Commits(n.ID) && !slices.Contains(r.Inherited, n.ID)
+	})
 }

@@ -32,7 +32,8 @@ func (j *Job) shared() *plans {
 // releaseTimeout is how long a lost plan may take to be released.
 const releaseTimeout = 5 * time.Second
 
-// Plan returns the splits of a connector's source, at least one. The plan lasts until the next one of the source, EndPlan or Close.
+// Plan returns the splits of a connector's source, at least one. The plan lasts until the next one of the source,
+// EndPlan or Close.
 func (j *Job) Plan(ctx context.Context, source int) ([]plan.Split, error) {
 	return j.plan(ctx, source, j.Graph.Nodes[source].Source.Found)
 }
@@ -72,8 +73,8 @@ func (j *Job) swap(source int, p *planned) *planned {
 	return p
 }
 
-// EndPlan ends the context of a source's plan, if this process holds it. The connector's Release is not called yet, because a job that loses
-// what it has read calls Read again.
+// EndPlan ends the context of a source's plan, if this process holds it. The connector's Release is not called yet,
+// because a job that loses what it has read calls Read again.
 func (j *Job) EndPlan(source int) {
 	all := j.shared()
 	all.mu.Lock()

@@ -60,8 +60,8 @@ func (s Shared) Cleanup(context.Context) error {
 	return o.Abort()
 }
 
-// Staged looks for the staging directories of a cluster's job in this machine's file systems, and reports whether some are there, and whether
-// some are not. A file system that is not mounted looks like an empty directory.
+// Staged looks for the staging directories of a cluster's job in this machine's file systems, and reports whether some
+// are there, and whether some are not. A file system that is not mounted looks like an empty directory.
 func (j *Job) Staged() (some, missing bool) {
 	for _, n := range j.sinks() {
 		if dir, ok := publish.Directory(n.Sink.Path); ok && n.WritesFiles() {
@@ -83,8 +83,8 @@ func (j *Job) CheckVacant() error {
 	return errors.Join(errs...)
 }
 
-// checkHidden refuses an output that would replace or extend what is hidden from jobs. The sandbox protects those paths as well, but its errors
-// would not say why.
+// checkHidden refuses an output that would replace or extend what is hidden from jobs. The sandbox protects those paths
+// as well, but its errors would not say why.
 func (s Shared) checkHidden() error {
 	path, ok := publish.Directory(s.Location.Path)
 	if !ok || s.Location.Mode == plan.Create {

@@ -85,15 +85,11 @@ func (in *inspection) warn(format string, args ...any) {
 func (in *inspection) readRecord(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
-	record, err := in.job.reader(in.job.ID).openRecord(ctx) // any name leads to the record
-	if record == nil {
+	snapshot, err := in.job.reader(in.job.ID).readRecord(ctx) // any name leads to the record
+	if snapshot == nil || err != nil {
 		return err
 	}
-	snapshot, err := record.Read(ctx)
-	if err != nil {
-		return err
-	}
-	in.record, in.facts.Recorded = &snapshot, snapshot.Runs
+	in.record, in.facts.Recorded = snapshot, snapshot.Runs
 	for _, r := range snapshot.Runs {
 		if r.Holder != nil && !lease.Ended(r.Holder.Lease.Process) {
 			in.facts.Running = append(in.facts.Running, r.Holder.Job)
@@ -131,8 +127,13 @@ func withoutCredentials(name string) string { return (&plan.Input{Patterns: []st
 
 // readOutput begins again if a commit replaces a page that it has yet to read.
 func (in *inspection) readOutput(ctx context.Context, o *overview.Output) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	late := time.AfterFunc(answerTimeout, func() { cancel(fmt.Errorf("no answer within %v", answerTimeout)) })
+	defer late.Stop()
 	for tries := 1; ; tries++ {
-		err := in.withLedger(ctx, o.Sink, func(l *ledger.Ledger) error {
+		err := in.job.withLedger(ctx, o.Sink, func(l *ledger.Ledger) error {
+			late.Stop()
 			h, err := l.History(ctx)
 			if err == nil {
 				o.History, o.State = h, l.Manifest.State
@@ -143,16 +144,4 @@ func (in *inspection) readOutput(ctx context.Context, o *overview.Output) error 
 			return err
 		}
 	}
-}
-
-func (in *inspection) withLedger(ctx context.Context, n *plan.Node, use func(*ledger.Ledger) error) error {
-	ctx, cancel := context.WithCancelCause(ctx) // the open index may keep it
-	defer cancel(nil)
-	late := time.AfterFunc(answerTimeout, func() { cancel(fmt.Errorf("no answer within %v", answerTimeout)) })
-	l, err := in.job.openLedger(ctx, n)
-	late.Stop()
-	if err != nil {
-		return err
-	}
-	return errors.Join(use(l), l.Close())
 }

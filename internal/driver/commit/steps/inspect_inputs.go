@@ -11,10 +11,9 @@ import (
 	"fletch/internal/base/auth/mask"
 	"fletch/internal/base/files/consumed"
 	"fletch/internal/base/files/fileref"
-	"fletch/internal/base/files/jobinput"
 	"fletch/internal/base/files/ledger"
-	"fletch/internal/base/files/listing"
 	"fletch/internal/base/files/newfiles"
+	"fletch/internal/base/files/pathname"
 	"fletch/internal/base/plan"
 	"fletch/internal/base/sys/vfs"
 	"fletch/internal/driver/commit/runs"
@@ -80,22 +79,11 @@ func inputNamed(name string) (ledger.Input, error) {
 	if err != nil {
 		return ledger.Input{}, fmt.Errorf("find the working directory: %w", err)
 	}
-	name = resolveExisting(name)
+	name = pathname.Resolve(name)
 	if info, err := vfs.Stat(name); err == nil {
 		return ledger.FileOnDisk(name, info.Size(), info.ModTime()), nil
 	}
 	return ledger.Input{Name: strings.ToValidUTF8(name, "?")}, nil
-}
-
-// resolveExisting resolves the symbolic links in the part of an absolute path that still exists.
-func resolveExisting(name string) string {
-	if target, err := vfs.EvalSymlinks(name); err == nil {
-		return target
-	}
-	if parent := filepath.Dir(name); parent != name {
-		return filepath.Join(resolveExisting(parent), filepath.Base(name))
-	}
-	return name
 }
 
 func (in *inspection) unread(ctx context.Context) *report.Unread {
@@ -129,11 +117,11 @@ func (in *inspection) nextRun(ctx context.Context) (next newInput, err error) {
 	if err != nil {
 		return next, err
 	}
+	defer func() { err = errors.Join(err, l.closeLedgers()) }()
 	if len(in.out.Errors)+len(in.facts.Running) > 0 || slices.ContainsFunc(in.facts.Recorded, (*runs.Run).IsPending) {
 		next.files, err = in.newForFirstOutput(ctx, l)
 		return next, err
 	}
-	defer func() { err = errors.Join(err, l.closeLedgers()) }()
 	if _, err := l.decideRun(ctx, in.record); err != nil {
 		return next, err
 	}
@@ -151,7 +139,7 @@ func (in *inspection) nextRun(ctx context.Context) (next newInput, err error) {
 
 // newForFirstOutput compares the files with the first output that can be read. It is for times when a run would not get
 // as far as its listing, and outputs may disagree by half a commit.
-func (in *inspection) newForFirstOutput(ctx context.Context, l *lister) (files []ledger.Input, err error) {
+func (in *inspection) newForFirstOutput(ctx context.Context, l *lister) ([]ledger.Input, error) {
 	first := slices.IndexFunc(in.facts.Outputs, func(o overview.Output) bool { return o.History != nil })
 	if first < 0 {
 		return nil, errors.New("no output can be read")
@@ -159,36 +147,29 @@ func (in *inspection) newForFirstOutput(ctx context.Context, l *lister) (files [
 	if slices.ContainsFunc(l.roots, (*plan.Node).HasPosition) {
 		in.warn("new rows of tables and connectors are not shown while a run is unfinished or an output can't be read")
 	}
-	scope := jobinput.Scope{Run: l.facts.Command, HasRecords: l.hasRecords}
-	if scope.Roots, err = listing.Roots(l.graph); err != nil {
+	for _, n := range l.graph.Sinks() {
+		if n.ID != in.facts.Outputs[first].Sink.ID {
+			n.Sink = nil // the lister has a copy of the graph
+		}
+	}
+	if err := l.nameSources(ctx); err != nil {
 		return nil, err
 	}
-	sink := in.facts.Outputs[first].Sink
-	err = in.withLedger(ctx, sink, func(stored *ledger.Ledger) error {
-		view, err := stored.View(ctx, l.facts.Command, ledger.Scope{Tracked: true, Roots: scope.Roots})
-		if err != nil {
-			return err
-		}
-		scope.Add(stored, newfiles.Output{View: view, Upserts: !sink.Appends()})
-		listing, err := jobinput.List(ctx, l.graph, l.stages, scope)
-		if err != nil {
-			return err
-		}
-		chosen, err := newfiles.Choose(in.withoutStaged(listing.Tracked()), scope.Request)
-		files = chosen.Inputs()
-		return err
-	})
-	return files, err
-}
-
-// withoutStaged leaves out the files of unfinished commits, which the next run would complete first.
-func (in *inspection) withoutStaged(found newfiles.Facts) newfiles.Facts {
-	staged := map[consumed.Entry]bool{}
+	if err := l.viewLedgers(ctx); err != nil {
+		return nil, err
+	}
+	listed, err := l.listFiles(ctx)
+	if err != nil {
+		return nil, err
+	}
+	staged := map[consumed.Entry]bool{} // the next run would complete their commits first
 	for _, r := range in.facts.Recorded {
 		for _, f := range overview.StagedInputs(r) {
 			staged[f.Entry()] = true
 		}
 	}
+	found := listed.Tracked()
 	found.Files = slices.DeleteFunc(found.Files, func(f newfiles.File) bool { return staged[f.Entry()] })
-	return found
+	chosen, err := newfiles.Choose(found, newfiles.Request{})
+	return chosen.Inputs(), err
 }

@@ -22,7 +22,8 @@ const (
 	Pinned             // it is kept, and stays until Cleanup
 )
 
-// Renew renews the job's leases. The caller repeats it every plan.RunSpec.RenewEvery from the start of Begin until the job has ended.
+// Renew renews the job's leases. The caller repeats it every plan.RunSpec.RenewEvery from the start of Begin until the
+// job has ended.
 func (j *Job) Renew(ctx context.Context) error {
 	r, err := j.open(ctx)
 	if err != nil {
@@ -46,20 +47,25 @@ func (j *Job) Renew(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// TakesOver reports whether the listing has found a job whose lease has expired. That one may only be frozen, and still hold its locks.
+// TakesOver reports whether the listing has found a job whose lease has expired. That one may only be frozen, and still
+// hold its locks.
 func (j *Job) TakesOver(ctx context.Context) bool {
 	r, err := j.open(ctx)
 	return err == nil && len(r.Dead) > 0
 }
 
-// ExplainTakeover adds to the error of a job that has begun that another one has taken over its run, if so. That is usually why it has failed.
+// ExplainTakeover adds to the error of a job that has begun that another one has taken over its run, if so. That is
+// usually why it has failed.
 func (j *Job) ExplainTakeover(ctx context.Context, err error) error {
 	ctx, cancel := context.WithTimeout(ctx, releaseTimeout)
 	defer cancel()
-	if r, failed := j.open(ctx); failed == nil && r.record != nil && !j.optional() && !errors.Is(err, runs.ErrNotHeld) {
-		if held, failed := r.record.Held(ctx); failed == nil && held == nil {
-			return fmt.Errorf("%w, because this one has not renewed its lease: repeat the command to see the run's result: %w", runs.ErrNotHeld, err)
-		}
+	r, failed := j.open(ctx)
+	if failed != nil || r.record == nil || j.optional() || errors.Is(err, runs.ErrNotHeld) {
+		return err
+	}
+	if held, failed := r.record.Held(ctx); failed == nil && held == nil {
+		return fmt.Errorf("%w, because this one has not renewed its lease: repeat the command to see the run's result: %w",
+			runs.ErrNotHeld, err)
 	}
 	return err
 }

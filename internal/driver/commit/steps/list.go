@@ -17,8 +17,8 @@ import (
 	"fletch/internal/driver/commit/runs"
 )
 
-// List lists the sources that lead to a sink, and looks for what earlier runs have left. partitions is the job's setting. The warnings are
-// for people.
+// List lists the sources that lead to a sink, and looks for what earlier runs have left. partitions is the job's
+// setting. The warnings are for people.
 func (j *Job) List(ctx context.Context, partitions int) (l plan.Listing, warnings []string, err error) {
 	for tries := 1; ; tries++ {
 		l, warnings, err = j.list(ctx, partitions)
@@ -33,65 +33,74 @@ func (j *Job) List(ctx context.Context, partitions int) (l plan.Listing, warning
 // maxListings is how often a job lists while others commit to the ledgers that it reads.
 const maxListings = 3
 
-func (j *Job) list(ctx context.Context, partitions int) (l plan.Listing, warnings []string, err error) {
+func (j *Job) list(ctx context.Context, partitions int) (listing plan.Listing, warnings []string, err error) {
 	if warnings, err = runs.KeepTime(ctx, j.Graph, j.ReadOnly); err != nil {
-		return l, nil, err
+		return listing, nil, err
 	}
-	ls, err := j.newLister()
+	l, err := j.newLister()
 	if err != nil {
-		return l, nil, err
+		return listing, nil, err
 	}
-	g, stages := ls.graph, ls.stages
-	search, err := ls.load(ctx) // first, because the inputs of a resumed job may depend on its time
-	defer func() {
-		if err != nil {
-			err = ls.withDoubtfulFiles(ctx, err)
-			ls.noteFailure(ctx, err)
-		}
-		err = errors.Join(ls.facts.CompleteRefusal(err), ls.closeLedgers())
-	}()
+	search, err := l.load(ctx) // first, because the inputs of a resumed job may depend on its time
+	if err == nil && len(l.decision.Sinks(l.graph, decide.Compute)) == 0 {
+		listing, err = l.listNothing(ctx, search)
+	} else if err == nil {
+		listing, err = l.listSources(ctx, search, partitions)
+	}
 	if err != nil {
-		return l, nil, err
+		err = l.withDoubtfulFiles(ctx, err)
+		l.noteFailure(ctx, err)
 	}
-	if len(ls.decision.Sinks(g, decide.Compute)) == 0 {
-		l = unread(g, stages, search)
-		l.Progress, err = ls.complete(ctx)
-		return l, append(warnings, ls.decision.Warnings...), err
+	warnings = slices.Concat(warnings, l.decision.Warnings, l.warnings)
+	return listing, warnings, errors.Join(l.facts.CompleteRefusal(err), l.closeLedgers())
+}
+
+func (l *lister) listSources(ctx context.Context, search *checkpoint.Search, partitions int) (_ plan.Listing, err error) {
+	g, listing := l.graph, plan.Listing{Found: map[int]plan.Found{}}
+	if listing.Splits, listing.Progress, err = l.inputs(ctx); err != nil {
+		return listing, err
 	}
-	if l.Splits, l.Progress, err = ls.inputs(ctx); err != nil {
-		return l, nil, err
-	}
-	l.Found = map[int]plan.Found{}
-	warnings = slices.Concat(warnings, ls.decision.Warnings, ls.warnings, pathname.Warnings(g))
-	if search != nil && search.Resumes() && !ls.decision.Retries {
-		warnings = append(warnings, "this job resumes an earlier run, whose data is from "+decide.Age(g.Submitted, time.Now()))
-	}
+	l.warnings = append(l.warnings, pathname.Warnings(g)...)
 	for i := range g.Nodes {
 		if source := g.Nodes[i].Source; source != nil && source.Found != nil {
-			l.Found[i] = *source.Found
+			listing.Found[i] = *source.Found
 		}
 	}
 	if search == nil {
-		return l, warnings, j.planRest(ctx, g, stages, l.Splits)
+		return listing, l.planRest(ctx, listing.Splits)
 	}
-	if l.Earlier, err = search.Find(ctx, l.Splits, partitions); err != nil {
-		return l, nil, err
+	if search.Resumes() && !l.decision.Retries {
+		age := decide.Age(g.Submitted, time.Now())
+		l.warnings = append(l.warnings, "this job resumes an earlier run, whose data is from "+age)
 	}
-	return l, warnings, j.planNeeded(ctx, l.Graph(g), stages, plan.Facts{Splits: l.Splits, Partitions: partitions}, search)
+	if listing.Earlier, err = search.Find(ctx, listing.Splits, partitions); err != nil {
+		return listing, err
+	}
+	return listing, l.planNeeded(ctx, listing.Graph(g), plan.Facts{Splits: listing.Splits, Partitions: partitions}, search)
 }
 
-// unread returns the listing of a job that computes nothing. Its inputs may be gone.
-func unread(g *plan.Graph, stages []plan.Stage, search *checkpoint.Search) plan.Listing {
-	l := plan.Listing{Splits: map[int][]plan.Split{}}
-	for _, s := range stages {
-		if g.Nodes[s.Root].Listed() {
-			l.Splits[s.Root] = make([]plan.Split, 1)
+// listNothing returns the listing of a job that computes nothing. Its inputs may be gone.
+func (l *lister) listNothing(ctx context.Context, search *checkpoint.Search) (listing plan.Listing, err error) {
+	listing.Splits = map[int][]plan.Split{}
+	for _, n := range l.roots {
+		if n.Listed() {
+			listing.Splits[n.ID] = make([]plan.Split, 1)
 		}
 	}
 	if search != nil {
-		l.Earlier = search.Skip()
+		listing.Earlier = search.Skip()
 	}
-	return l
+	if l.graph.Repair() != "" { // it is computed again after its commit if its files have changed
+		if _, err = l.listPresent(ctx); err == nil {
+			l.decision, err = decide.Decide(l.facts)
+		} else if fault.ClassOf(err) == fault.Permanent {
+			err = nil
+		}
+	}
+	if err == nil {
+		listing.Progress, err = l.progress(ctx, nil, nil)
+	}
+	return listing, err
 }
 
 // Stages returns the stages before they are settled. Their roots include the sources that the job reads.
@@ -101,10 +110,10 @@ func (j *Job) Stages() ([]plan.Stage, error) {
 }
 
 // planRest plans the connectors' sources that have no splits.
-func (j *Job) planRest(ctx context.Context, g *plan.Graph, stages []plan.Stage, splits map[int][]plan.Split) (err error) {
-	for _, s := range stages {
-		if n := &g.Nodes[s.Root]; n.Connector != nil && splits[n.ID] == nil {
-			if splits[n.ID], err = j.plan(ctx, n.ID, n.Source.Found); err != nil {
+func (l *lister) planRest(ctx context.Context, splits map[int][]plan.Split) (err error) {
+	for _, n := range l.roots {
+		if n.Connector != nil && splits[n.ID] == nil {
+			if splits[n.ID], err = l.plan(ctx, n.ID, n.Source.Found); err != nil {
 				return err
 			}
 		}
@@ -114,26 +123,27 @@ func (j *Job) planRest(ctx context.Context, g *plan.Graph, stages []plan.Stage, 
 
 // planNeeded is planRest for a job that may be resumed. It leaves a connector alone if checkpoints make it unnecessary.
 //
-// It predicts the leader's plan with the rules of this build. If the leader needs such a source after all, its tasks report the plan as lost: see
-// plan.Split.Recorded. If the leader finds a checkpoint volatile, its orders forbid the use of earlier pieces.
-func (j *Job) planNeeded(ctx context.Context, g *plan.Graph, stages []plan.Stage, facts plan.Facts, search *checkpoint.Search) error {
-	for _, s := range stages {
-		if n := &g.Nodes[s.Root]; n.Connector != nil {
+// It predicts the leader's plan with the rules of this build. If the leader needs such a source after all, its tasks
+// report the plan as lost: see plan.Split.Recorded. If the leader finds a checkpoint volatile, its orders forbid the
+// use of earlier pieces.
+func (l *lister) planNeeded(ctx context.Context, g *plan.Graph, facts plan.Facts, search *checkpoint.Search) error {
+	for _, n := range l.roots {
+		if n.Connector != nil {
 			facts.Splits[n.ID] = search.Sizes(n)
 		}
 	}
 	for rules := planner.DefaultRules(); ; {
-		if err := j.planRest(ctx, g, stages, facts.Splits); err != nil {
+		if err := l.planRest(ctx, facts.Splits); err != nil {
 			return err
 		}
-		settled, err := rules.Settle(g, stages, facts)
+		settled, err := rules.Settle(g, l.stages, facts)
 		if err != nil {
 			return fault.WithClass(fault.Permanent, err)
 		}
 		reuse, known := planner.NewReuse(assumeFit(g, settled), settled, "", nil), len(facts.Splits)
 		maps.DeleteFunc(facts.Splits, func(source int, splits []plan.Split) bool {
-			return g.Nodes[source].Connector != nil && splits[0].Recorded() &&
-				slices.ContainsFunc(settled, func(s plan.Stage) bool { return s.Root == source && !reuse.Skipped[s.ID] })
+			reads := func(s plan.Stage) bool { return s.Root == source && !reuse.Skipped[s.ID] }
+			return g.Nodes[source].Connector != nil && splits[0].Recorded() && slices.ContainsFunc(settled, reads)
 		})
 		if len(facts.Splits) == known {
 			search.Finish(facts.Splits, reuse.Volatile)
@@ -142,7 +152,8 @@ func (j *Job) planNeeded(ctx context.Context, g *plan.Graph, stages []plan.Stage
 	}
 }
 
-// assumeFit returns a copy of a graph whose seals fit these stages. The layout of a seal is that of the leader's rules, which may not be this build's.
+// assumeFit returns a copy of a graph whose seals fit these stages. The layout of a seal is that of the leader's rules,
+// which may not be this build's.
 func assumeFit(g *plan.Graph, stages []plan.Stage) *plan.Graph {
 	out, earlier, reuse := *g, *g.Earlier, planner.NewReuse(g, stages, "", nil)
 	out.Earlier, earlier.Stored = &earlier, slices.Clone(earlier.Stored)

@@ -140,22 +140,6 @@ func (l *lister) chooseInputs(ctx context.Context) (*jobinput.Listing, error) {
 	return files, err
 }
 
-// complete takes the place of inputs if the job computes nothing.
-func (l *lister) complete(ctx context.Context) (*plan.Progress, error) {
-	if l.graph.Repair() != "" { // it only lacks its commit: compare the present files with its own, which may be gone
-		_, err := l.listPresent(ctx)
-		if err == nil {
-			l.decision, err = decide.Decide(l.facts)
-		} else if fault.ClassOf(err) == fault.Permanent {
-			err = nil
-		}
-		if err != nil {
-			return nil, err
-		}
-	}
-	return l.progress(ctx, nil, nil)
-}
-
 // listRanges finds the ends of the ranges, and the files of the tables.
 func (l *lister) listRanges(ctx context.Context) (err error) {
 	for _, s := range l.facts.Sources {

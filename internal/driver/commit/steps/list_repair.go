@@ -73,8 +73,8 @@ func (l *lister) decideRepair(ctx context.Context) (*jobinput.Listing, error) {
 	return files, err
 }
 
-// checkUpstreamsUnchanged returns ledger.ErrOutdated if a job upstream has committed since the listing. Its ledger, which
-// is read afterwards, then has parts that seem to be gone.
+// checkUpstreamsUnchanged returns ledger.ErrOutdated if a job upstream has committed since the listing. Its ledger,
+// which is read afterwards, then has parts that seem to be gone.
 func (l *lister) checkUpstreamsUnchanged(ctx context.Context) error {
 	before := l.facts.Listing
 	if len(before.Present.Upstreams) == 0 {

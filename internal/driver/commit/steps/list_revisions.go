@@ -11,8 +11,8 @@ import (
 	"fletch/internal/driver/commit/decide"
 )
 
-// checkRevisions returns an error if the writer of a table has redone rows that the job has read, and the job's own runs
-// have not been redone since.
+// checkRevisions returns an error if the writer of a table has redone rows that the job has read, and the job's own
+// runs have not been redone since.
 func (l *lister) checkRevisions(ctx context.Context, t *tableSource) error {
 	if t.revised {
 		l.applied = append(l.applied, t.Applied...)

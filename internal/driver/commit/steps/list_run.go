@@ -24,7 +24,8 @@ type lister struct {
 	*Job
 	graph  *plan.Graph // a copy, which gets what is found
 	stages []plan.Stage
-	// roots are the nodes at which stages begin. A source that leads to no sink is not among them, and keeps its position.
+	// roots are the nodes at which stages begin. A source that leads to no sink is not among them, and keeps its
+	// position.
 	roots    []*plan.Node
 	ledgers  map[int]*ledger.Ledger // by sink; a job with neither a name nor a position reads none
 	facts    decide.Facts
@@ -33,8 +34,8 @@ type lister struct {
 	marks      map[int]string           // of tables, by source: see exec.TableListing
 	tableFiles map[int][]plan.FileRange // likewise
 	applied    []string                 // likewise
-	warnings   []string                 // of tables
-	gone       []string                 // their pinned snapshots that can't be read any more
+	warnings   []string                 // besides the decision's
+	gone       []string                 // the pinned snapshots of tables that can't be read any more
 }
 
 // newLister returns a lister whose ledgers the caller closes.
@@ -53,31 +54,23 @@ func (j *Job) newLister() (_ *lister, err error) {
 
 // load decides what earlier tries have left to do. The search is nil if the job has no checkpoint directory.
 func (l *lister) load(ctx context.Context) (*checkpoint.Search, error) {
-	record, err := l.openRecord(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if record == nil {
-		return l.decideRun(ctx, nil)
-	}
-	snapshot, err := record.Read(ctx)
-	if err == nil {
-		if err := cmp.Or(snapshot.CheckUnused(), l.checkNotMoved(ctx, record)); err != nil {
+	record, err := l.readRecord(ctx)
+	if record != nil && err == nil {
+		if err := cmp.Or(record.CheckUnused(), l.checkNotMoved(ctx, record.Store)); err != nil {
 			return nil, err
 		}
-	}
-	if err == nil && snapshot.Held() {
-		// If the submitter has to make another job anyway, only that one watches the leases.
-		_, err = l.decideRun(ctx, &snapshot)
-		if errors.As(err, new(*plan.ResumeError)) || errors.As(err, new(*plan.UnfinishedError)) {
-			return nil, err
+		if len(record.Dead) > 0 { // if the submitter has to make another job anyway, only that one watches the leases
+			_, err := l.decideRun(ctx, record)
+			if errors.As(err, new(*plan.ResumeError)) || errors.As(err, new(*plan.UnfinishedError)) {
+				return nil, err
+			}
 		}
-		snapshot, err = snapshot.Watch(ctx, l.announce)
+		err = record.Watch(ctx, l.announce)
 	}
 	if l.unlessOptional(err) != nil {
 		return nil, err
 	}
-	return l.decideRun(ctx, &snapshot)
+	return l.decideRun(ctx, record)
 }
 
 // decideRun is load with the record, or nil. It asks the outputs after that, because a holder may have committed while
@@ -229,14 +222,14 @@ func (l *lister) isErased(ctx context.Context, n *plan.Node, commit string) (boo
 
 // checkNotMoved returns an error if the default place of the record has changed with the job's outputs, and the old one
 // has an unfinished commit.
-func (l *lister) checkNotMoved(ctx context.Context, record *runs.Record) error {
+func (l *lister) checkNotMoved(ctx context.Context, present runs.Store) error {
 	g := l.graph
 	if g.Run.Dir != g.DefaultCheckpoints() {
 		return nil
 	}
 	unfinished := func(store runs.Store) bool {
-		found, err := runs.Record{Store: store, Graph: g}.Unfinished(ctx)
-		return found && err == nil // the job need not be allowed to read there
+		other, _ := runs.Record{Store: store, Graph: g}.Read(ctx) //nolint:errcheck // the job need not be allowed to
+		return slices.ContainsFunc(other.Runs, func(r *runs.Run) bool { return r.PendingIn(runs.Sinks(g)) })
 	}
 	for _, dir := range g.BesideOutputs() {
 		if folder, err := provider.FolderAt(ctx, dir); err == nil && dir != g.Run.Dir && unfinished(folder) {
@@ -244,7 +237,7 @@ func (l *lister) checkNotMoved(ctx context.Context, record *runs.Record) error {
 				"add --checkpoints %s", folder)
 		}
 	}
-	own, inConnector := record.Store.(connectorStore)
+	own, inConnector := present.(connectorStore)
 	for _, store := range l.connectorStores() {
 		if g.Exclusive() && (!inConnector || store.(connectorStore).op.ID != own.op.ID) && unfinished(store) {
 			return fault.Stopf("an earlier run has not finished its commit, and has its record in %s, which was its "+

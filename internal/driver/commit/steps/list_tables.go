@@ -14,7 +14,6 @@ import (
 	"fletch/internal/base/files/fileref"
 	"fletch/internal/base/files/pathname"
 	"fletch/internal/base/plan"
-	"fletch/internal/base/sys/vfs"
 	"fletch/internal/driver/commit/repair"
 )
 
@@ -30,16 +29,17 @@ type tableSource struct {
 	err error
 }
 
-// listTables lists the tables, and records their snapshots in the graph. A later try of a run reads the snapshots of the
-// first one. Sources that ask for the same snapshot of a table get the same, even if a writer commits meanwhile.
+// listTables lists the tables, and records their snapshots in the graph. A later try of a run reads the snapshots of
+// the first one. Sources that ask for the same snapshot of a table get the same, even if a writer commits meanwhile.
 func (l *lister) listTables(ctx context.Context) error {
 	var tables []*tableSource
 	var listings errgroup.Group
 	listings.SetLimit(maxTableListings)
 	for _, n := range l.roots {
 		if t := (&tableSource{Node: n}); n.ReadsTable() {
-			t.from, t.revised = l.decision.Ranges[n.ID].From, l.graph.Repair() == plan.Redo && n.HasPosition()
-			tables, t.pinned = append(tables, t), l.pinned(t)
+			t.from, t.pinned = l.decision.Ranges[n.ID].From, l.pinned(t)
+			t.revised = l.graph.Repair() == plan.Redo && n.HasPosition()
+			tables = append(tables, t)
 			listings.Go(func() error { return l.listTable(ctx, t, t.pinned) })
 		}
 	}
@@ -64,8 +64,9 @@ func (l *lister) listTables(ctx context.Context) error {
 	return nil
 }
 
-// pinned returns the snapshot of an earlier try, or nothing. --recompute gives it up, because a table is repaired by a new snapshot. But all
-// outputs of a run get the same rows. A job that replaces rows of the table gives it up too, or one conflict would fail all its tries.
+// pinned returns the snapshot of an earlier try, or nothing. --recompute gives it up, because a table is repaired by a
+// new snapshot. But all outputs of a run get the same rows. A job that replaces rows of the table gives it up too, or
+// one conflict would fail all its tries.
 func (l *lister) pinned(t *tableSource) string {
 	rewritten := slices.ContainsFunc(l.graph.Sinks(), func(n *plan.Node) bool { return rewrites(n, t.Node) })
 	if rewritten && !l.decision.Partial {
@@ -119,8 +120,8 @@ func (l *lister) unpinIfGone(ctx context.Context, t *tableSource) error {
 	}
 	isLookup := t.Source.Rereads || l.graph.OnlyNew() && !t.HasPosition()
 	if l.decision.Partial && !isLookup {
-		return fault.Stopf("%w; %v has published some of its outputs from %s: give it up (fletch runs abandon --id %s), "+
-			"and then redo or rebuild it", gone, l.decision.Run, t.pinned, l.decision.Run.ID())
+		return fault.Stopf("%w; %v has published some of its outputs from %s: give it up "+
+			"(fletch runs abandon --id %s), and then redo or rebuild it", gone, l.decision.Run, t.pinned, l.decision.Run.ID())
 	}
 	l.warnings = append(l.warnings, fmt.Sprintf("%v reads all that is there now, because %s is gone", t.Node, t.pinned))
 	l.gone, t.pinned = append(l.gone, t.pinned), ""
@@ -151,8 +152,8 @@ func tableAt(name string) string {
 	} else if absolute, err := pathname.Absolute(name); err == nil {
 		name = path.Clean(absolute)
 	}
-	if i := strings.LastIndex(name, "/metadata/"); i >= 0 && strings.Contains(name[i:], ".metadata.json") { // each version of Iceberg has its own file
-		name = name[:i]
+	if i := strings.LastIndex(name, "/metadata/"); i >= 0 && strings.Contains(name[i:], ".metadata.json") {
+		name = name[:i] // each version of an Iceberg table has its own file
 	}
 	return strings.TrimRight(name, "/")
 }
@@ -162,12 +163,5 @@ func placeOf(name string) string {
 	if path, ok := fileref.LocalPath(name); ok {
 		name = path
 	}
-	return withoutLinks(fileref.Unescape(withoutLinks(name)))
-}
-
-func withoutLinks(name string) string {
-	if target, err := vfs.EvalSymlinks(name); err == nil {
-		return target
-	}
-	return name
+	return pathname.Resolve(fileref.Unescape(pathname.Resolve(name)))
 }

@@ -80,7 +80,8 @@ func (l *lister) progress(
 	return p, err
 }
 
-// publishedEarlier counts what earlier tries have written to the outputs that the job skips, as far as that is recorded.
+// publishedEarlier counts what earlier tries have written to the outputs that the job skips, as far as that is
+// recorded.
 func (l *lister) publishedEarlier(ctx context.Context) (all []plan.StagedTotals, _ error) {
 	g, d := l.graph, &l.decision
 	var own *runs.Run

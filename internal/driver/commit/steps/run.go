@@ -67,7 +67,8 @@ func (j *Job) openRecord(ctx context.Context) (*runs.Record, error) {
 		sinks := g.Sinks()
 		first := sinks[slices.IndexFunc(sinks, (*plan.Node).StoresState)]
 		if first.Connector == nil {
-			return nil, j.unlessOptional(fault.Permanentf("the record of the job's runs can't be beside %s: name a directory for it (--checkpoints)", first.Sink.Path))
+			return nil, j.unlessOptional(fault.Permanentf("the record of the job's runs can't be beside %s: "+
+				"name a directory for it (--checkpoints)", first.Sink.Path))
 		}
 		return &runs.Record{Store: connectorStore{j.operator(first)}, Graph: g, Job: j.ID}, nil
 	}
@@ -79,12 +80,23 @@ func (j *Job) openRecord(ctx context.Context) (*runs.Record, error) {
 	return &runs.Record{Store: folder, Graph: g, Job: j.ID}, nil
 }
 
-// optional reports whether the job works without a record. Its user has asked for none, and may not have allowed it to write there.
+// readRecord returns nil if openRecord does. If the record can't be read, the result has no runs.
+func (j *Job) readRecord(ctx context.Context) (*runs.Snapshot, error) {
+	record, err := j.openRecord(ctx)
+	if record == nil {
+		return nil, err
+	}
+	return record.Read(ctx)
+}
+
+// optional reports whether the job works without a record. Its user has asked for none, and may not have allowed it to
+// write there.
 func (j *Job) optional() bool { return !j.Graph.Exclusive() && !j.Graph.Resumable() }
 
 // unlessOptional drops an error which says that the job can't have a record, if it works without one.
 func (j *Job) unlessOptional(err error) error {
-	if j.optional() && fault.ClassOf(err) == fault.Permanent && !errors.Is(err, runs.ErrDamaged) && !errors.As(err, new(*plan.BusyError)) {
+	hasRecord := errors.Is(err, runs.ErrDamaged) || errors.As(err, new(*plan.BusyError))
+	if j.optional() && fault.ClassOf(err) == fault.Permanent && !hasRecord {
 		return nil
 	}
 	return err
@@ -106,10 +118,9 @@ func (r *run) sinkOf(o runs.Output) *plan.Node { return runs.Sinks(r.Graph)[o.Ke
 // claim makes the job the holder of its run, and removes what earlier tries have staged in vain.
 func (r *run) claim(ctx context.Context) error {
 	for _, id := range slices.Sorted(maps.Keys(r.Fences)) {
-		n := &r.Graph.Nodes[r.Fences[id]]
-		if published, err := r.fence(ctx, n, id); err != nil {
+		if state, err := r.fence(ctx, &r.Graph.Nodes[r.Fences[id]], id); err != nil {
 			return err
-		} else if published {
+		} else if state == runs.Published {
 			return runs.ErrOutdated
 		}
 	}
@@ -126,27 +137,31 @@ func (r *run) claim(ctx context.Context) error {
 	return r.record.Forget(ctx, left)
 }
 
-// fence removes what is staged in an output of files under an ID, and then reports whether it was published.
-func (r *run) fence(ctx context.Context, n *plan.Node, id string) (published bool, err error) {
+// fence removes what is staged in an output of files under an ID, and returns its state, which is then final.
+func (r *run) fence(ctx context.Context, n *plan.Node, id string) (runs.State, error) {
 	if err := r.discard(ctx, n, id); err != nil {
-		return false, err
+		return "", err
 	}
-	return publish.PublishedBy(ctx, n.Sink.Path, id)
+	if published, err := publish.PublishedBy(ctx, n.Sink.Path, id); !published {
+		return runs.Lost, err
+	}
+	return runs.Published, nil
 }
 
 // discard removes what is staged under an ID. That may be of a try that is only frozen.
 func (r *run) discard(ctx context.Context, n *plan.Node, id string) error {
 	if n.WritesFiles() && id != r.outputID(n) {
-		if _, onDisk := publish.Directory(n.Sink.Path); onDisk { // also what a process has left that died while it began the output
-			defer publish.SweepOutput(n.Sink.Path)
+		if _, onDisk := publish.Directory(n.Sink.Path); onDisk {
+			defer publish.SweepOutput(n.Sink.Path) // also what a process has left that died while it began the output
 		}
 		return named(n, publish.Revoke(id, *n.Sink))
 	}
 	return named(n, r.sinkAs(n, id, *n.Sink).Cleanup(ctx))
 }
 
-// hold returns how the job holds its outputs from its decision on. A single output has no other one to agree with, so it can be computed again.
-// Pinning it would block other jobs until the run is repeated, and for good if the record is gone.
+// hold returns how the job holds its outputs from its decision on. A single output has no other one to agree with, so
+// it can be computed again. Pinning it would block other jobs until the run is repeated, and for good if the record is
+// gone.
 func (r *run) hold() Hold {
 	if len(r.Graph.Sinks()) == 1 {
 		return Kept
@@ -218,11 +233,8 @@ func (r *run) settle(ctx context.Context, succeeded bool, uncommitted int) error
 		case succeeded:
 			state = runs.Published
 		case i == 0 && r.givesUpFiles(n, o):
-			published, err := r.fence(ctx, n, o.ID) // a try that has not answered may still be at work
-			if state = runs.Lost; err != nil {
+			if state, err = r.fence(ctx, n, o.ID); err != nil { // a try that has not answered may still be at work
 				return err
-			} else if published {
-				state = runs.Published
 			}
 		case state == runs.Committing && isUncommitted:
 			state = runs.Decided
@@ -245,11 +257,11 @@ func (r *run) settle(ctx context.Context, succeeded bool, uncommitted int) error
 // givesUpFiles reports whether a job that has failed removes the staged files of the run's first output.
 func (r *run) givesUpFiles(n *plan.Node, o runs.Output) bool {
 	isOwn := o.ID == r.outputID(n)
-	// A cluster never finds an earlier try's output lost, because a worker can't tell a takeover from a file system that it
-	// lacks. For the same reason, computing the output again must not be able to double records.
+	// A cluster never finds an earlier try's output lost, because a worker can't tell a takeover from a file system
+	// that it lacks. For the same reason, computing the output again must not be able to double records.
 	_, onDisk := publish.Directory(n.Sink.Path)
 	mayBeEvicted := onDisk && r.mayBeOnCluster() && r.hold() == Kept && o.State == runs.Committing
-	cannotDouble := r.Graph.Exclusive() || r.Graph.OnlyNew() || !n.Appends()
+	cannotDouble := !r.isPlain() || !n.Appends()
 	if isOwn {
 		return n.WritesFiles() && (o.State == runs.Refused || r.optional())
 	}

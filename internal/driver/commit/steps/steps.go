@@ -1,13 +1,15 @@
-// Package steps does what a job needs from its sources and sinks besides its tasks: it lists the sources, and begins, commits and cleans up the
-// sinks. Executors perform these steps for a cluster, and package local for a job in one process. Files and the connectors of jobs take the
-// same path. The steps also keep the record of the job's runs. The protocols: docs/internals/steps.md, docs/format/runs.md.
+// Package steps does what a job needs from its sources and sinks besides its tasks: it lists the sources, and begins,
+// commits and cleans up the sinks. Executors perform these steps for a cluster, and package local for a job in one
+// process. Files and the connectors of jobs take the same path. The steps also keep the record of the job's runs. The
+// protocols: docs/internals/steps.md, docs/format/runs.md.
 //
-// A step may be repeated, overlap with itself, or run after its job has ended, because a worker that is cut off can't be stopped. Callers
-// guarantee this order, and each sink has to cope with the rest:
+// A step may be repeated, overlap with itself, or run after its job has ended, because a worker that is cut off can't
+// be stopped. Callers guarantee this order, and each sink has to cope with the rest:
 //
 //  1. No attempt starts before a call of Begin has succeeded.
 //  2. Commit is called only once the winners can't change any more. So all its calls have the same parts.
-//  3. Cleanup is called only when no further Commit of what is staged will be ordered. An earlier one may still be running.
+//  3. Cleanup is called only when no further Commit of what is staged will be ordered. An earlier one may still be
+//     running.
 package steps
 
 import (
@@ -103,8 +105,8 @@ func (j *Job) outputID(n *plan.Node) string {
 	return publish.OutputID(j.ID, n.ID)
 }
 
-// SinkID returns the ID that a connector's sink gets. A client may use a job's ID again, on another cluster or once the job is forgotten, so
-// it includes the time of the submission.
+// SinkID returns the ID that a connector's sink gets. A client may use a job's ID again, on another cluster or once the
+// job is forgotten, so it includes the time of the submission.
 func (j *Job) SinkID(sink int) string {
 	return publish.OutputID(j.ID, sink) + "-" + strconv.FormatUint(uint64(j.Graph.Submitted), 36)
 }
@@ -119,8 +121,8 @@ func (j *Job) usesCheckpoints() bool { return j.Graph.Earlier != nil && j.Graph.
 
 // Begin claims the job's run, and begins all sinks, up to the first that fails.
 //
-// Earlier tries are released first, because their reservations are in the way. The checkpoint directory comes last, so that a job that can't have its
-// outputs leaves it alone.
+// Earlier tries are released first, because their reservations are in the way. The checkpoint directory comes last, so
+// that a job that can't have its outputs leaves it alone.
 func (j *Job) Begin(ctx context.Context) error {
 	r, err := j.openWithFiles(ctx)
 	if err == nil && r.record != nil {
@@ -148,26 +150,19 @@ func (j *Job) Begin(ctx context.Context) error {
 	return failpoint.Check(failpoint.RunBegun)
 }
 
-// Cleanup removes what the job has staged in any sink, unless a later try has to commit it, and what the job does not keep in its checkpoint
-// directory. tries is what is known after the last try of the commit.
+// Cleanup removes what the job has staged in any sink, unless a later try has to commit it, and what the job does not
+// keep in its checkpoint directory. tries is what is known after the last try of the commit.
 func (j *Job) Cleanup(ctx context.Context, succeeded bool, tries outcome.Tries) error {
 	r, err := j.open(ctx)
 	if err != nil {
 		return err
 	}
 	failpoint.Pass(failpoint.RunEnding)
-	removable := r.own()
-	if r.record != nil {
-		err := r.settle(ctx, succeeded, tries.Uncommitted)
-		if err == nil || errors.Is(err, runs.ErrNotHeld) {
-			// A worker that lacks the file system of the record sees none, and must not take decided outputs for abandoned ones.
-			removable, err = r.record.Removable(ctx, removable, j.mayBeOnCluster() && tries.MayHaveCommitted && !succeeded && !j.optional())
-		}
-		if r.unlessOptional(err) != nil {
-			return err
-		} else if err != nil {
-			r.record, removable = nil, r.own()
-		}
+	removable, err := r.removable(ctx, succeeded, tries)
+	if r.unlessOptional(err) != nil {
+		return err
+	} else if err != nil {
+		r.record, removable = nil, r.own()
 	}
 	var errs []error
 	for _, n := range j.sinks() {
@@ -175,14 +170,15 @@ func (j *Job) Cleanup(ctx context.Context, succeeded bool, tries outcome.Tries) 
 			errs = append(errs, r.discard(ctx, n, r.outputID(n)))
 		}
 	}
-	cleaned := slices.DeleteFunc(removable, func(o runs.Output) bool {
-		n := r.sinkOf(o)
-		if n.Connector != nil && j.Program == nil {
-			return true
+	var cleaned []runs.Output
+	for _, o := range removable {
+		if n := r.sinkOf(o); n.Connector == nil || j.Program != nil {
+			err := r.discard(ctx, n, o.ID)
+			if errs = append(errs, err); err == nil {
+				cleaned = append(cleaned, o)
+			}
 		}
-		errs = append(errs, r.discard(ctx, n, o.ID))
-		return errs[len(errs)-1] != nil
-	})
+	}
 	if j.usesCheckpoints() {
 		errs = append(errs, r.cleanCheckpoints(ctx, succeeded))
 	}
@@ -193,10 +189,24 @@ func (j *Job) Cleanup(ctx context.Context, succeeded bool, tries outcome.Tries) 
 	return errors.Join(errs...)
 }
 
-// cleanCheckpoints cleans up the checkpoint directory. A job that was frozen may have filled it after another try had finished the run. Nothing
-// would resume from that, or remove it.
+// removable settles the record, and returns the outputs whose staged data no later try needs.
+func (r *run) removable(ctx context.Context, succeeded bool, tries outcome.Tries) ([]runs.Output, error) {
+	if r.record == nil {
+		return r.own(), nil
+	}
+	if err := r.settle(ctx, succeeded, tries.Uncommitted); err != nil && !errors.Is(err, runs.ErrNotHeld) {
+		return nil, err
+	}
+	// A worker that lacks the file system of the record sees none, and must not take decided outputs for abandoned
+	// ones.
+	mayBeDecided := tries.MayHaveCommitted && !succeeded && !r.optional()
+	return r.record.Removable(ctx, r.own(), mayBeDecided && r.mayBeOnCluster())
+}
+
+// cleanCheckpoints cleans up the checkpoint directory. A job that was frozen may have filled it after another try had
+// finished the run. Nothing would resume from that, or remove it.
 func (r *run) cleanCheckpoints(ctx context.Context, succeeded bool) (err error) {
-	if !succeeded && r.record != nil && (r.Graph.Exclusive() || r.Graph.OnlyNew()) && !r.Graph.Checkpoints.Keep {
+	if !succeeded && r.record != nil && !r.isPlain() && !r.Graph.Checkpoints.Keep {
 		if succeeded, err = r.record.Finished(ctx, r.Try); err != nil {
 			return err
 		}
