@@ -246,7 +246,7 @@ var table = []file{
 	}},
 	{"internal/base/files/publish/late_files.go", []safeguard{
 		{"files that others add meanwhile", `err := «m.Apply()»;`, "nil", "TestAppendKeepsWhatOthersAdd"},
-		{"files of an output that was replaced since", `«m.Job == s.job» || `, "true",
+		{"files of an output that was replaced since", `return «m.HasResultOf(s.job)», err`, "true",
 			"TestResumedAppendRestoresNothing/replaced"},
 		{"a merge that is complete", `«merged» || failed`, "false", "TestRemovalOfStagingIsNotMerged"},
 	}},

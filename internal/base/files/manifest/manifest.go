@@ -5,6 +5,8 @@ package manifest
 import (
 	"encoding/json"
 	"fmt"
+	"path"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -159,9 +161,19 @@ func IsConsumed(name string) bool {
 	return name == ConsumedName || strings.HasPrefix(name, ConsumedName+"-") && !strings.Contains(name, "/")
 }
 
-// WrittenBy reports whether the job has written the manifest, or its list of consumed files.
-func (m Manifest) WrittenBy(job string) bool {
-	return m.Job == job || m.Consumed != nil && m.Consumed.Job == job
+// HasCommit reports whether the manifest proves the commit of a job, whose update may be nil. A later job may have
+// replaced its parts.
+func (m Manifest) HasCommit(job string, u *plan.Update) bool {
+	wroteIndex := m.Consumed != nil && m.Consumed.Job == job
+	return wroteIndex || m.Has(u) || m.HasResultOf(job)
+}
+
+// HasResultOf reports whether a job has written the manifest, or one of its parts.
+func (m Manifest) HasResultOf(job string) bool {
+	return m.Job == job || slices.ContainsFunc(m.Parts, func(p Part) bool {
+		_, rest, _ := PartNumber(path.Base(p.Name))
+		return strings.HasPrefix(rest+".", "-"+job+".") || Wrote(job, p.Name) // by a swap, or by manifest
+	})
 }
 
 // IsOwn reports whether a file name shows that Fletch has appended to a directory.

@@ -24,10 +24,13 @@ const (
 // PageIDs returns those of the ledger's pages, the oldest first.
 func (s State) PageIDs() []string { return strings.Fields(s.Positions[PagesKey]) }
 
-// Pages returns their names in a directory.
-func (s State) Pages() (names []string) {
-	for _, id := range s.PageIDs() {
+// LedgerFiles returns the names of the pages and of the list of consumed files.
+func (m Manifest) LedgerFiles() (names []string) {
+	for _, id := range m.PageIDs() {
 		names = append(names, PageName(id))
+	}
+	if m.Consumed != nil {
+		names = append(names, m.Consumed.Name)
 	}
 	return names
 }

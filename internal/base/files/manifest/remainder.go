@@ -12,8 +12,9 @@ import (
 	"fletch/internal/base/plan"
 )
 
-// Remainder is what a repair leaves of a quarantine file. The zero value is empty.
+// Remainder is what a commit leaves of a quarantine file. The zero value means that there is no file.
 type Remainder struct {
+	Cut  bool // a repair removes some lines, or the file
 	file io.ReaderAt
 	kept []span // in order
 }
@@ -22,22 +23,33 @@ type Remainder struct {
 type span struct{ from, to int64 }
 
 // readBytes is the size of a read, which costs a request in a store.
-const readBytes = 4 << 20
+const readBytes = 8 << 20
 
 // RemainderOf finds the lines that a repair removes from a quarantine file. Users may edit that file, so the lines are
 // known by their checksum instead of their offset. Those of a commit stay unless all are there, one after the other.
-func RemainderOf(file io.ReaderAt, size int64, removal plan.Removal) (Remainder, error) {
-	if removal.All {
-		return Remainder{}, nil
-	}
+// The removal is nil unless the commit is a repair.
+func RemainderOf(file io.ReaderAt, size int64, removal *plan.Removal) (Remainder, error) {
 	r := Remainder{file: file, kept: []span{{0, size}}}
+	if removal == nil {
+		return r, nil
+	}
+	if removal.All {
+		return Remainder{Cut: true}, nil
+	}
 	for _, lines := range removal.Quarantine {
 		if err := r.cut(lines); err != nil {
 			return Remainder{}, err
 		}
 	}
+	if r.Size() == 0 {
+		return Remainder{Cut: true}, nil
+	}
+	r.Cut = r.Size() < size
 	return r, nil
 }
+
+// Exists reports whether the file stays, even if it is empty.
+func (r Remainder) Exists() bool { return r.file != nil }
 
 func (r *Remainder) cut(lines plan.Quarantined) error {
 	for i, s := range r.kept {

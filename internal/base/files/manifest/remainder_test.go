@@ -27,7 +27,7 @@ func removalOf(commits ...string) (r plan.Removal) {
 
 func wantRemainder(t rapid.TB, file, want string, commits ...string) {
 	var got strings.Builder
-	r, err := RemainderOf(strings.NewReader(file), int64(len(file)), removalOf(commits...))
+	r, err := RemainderOf(strings.NewReader(file), int64(len(file)), new(removalOf(commits...)))
 	if err = errors.Join(err, r.Copy(&got)); err != nil || got.String() != want || r.Size() != int64(len(want)) {
 		t.Errorf("%.40q without %.40q is %.40q, want %.40q: %v", file, commits, &got, want, err)
 	}
@@ -49,7 +49,7 @@ type brokenFile struct{}
 func (brokenFile) ReadAt([]byte, int64) (int, error) { return 0, fmt.Errorf("get: %w", io.EOF) }
 
 func TestRemainderOfUnreadableFile(t *testing.T) {
-	if _, err := RemainderOf(brokenFile{}, 2, removalOf("a\n")); err == nil {
+	if _, err := RemainderOf(brokenFile{}, 2, new(removalOf("a\n"))); err == nil {
 		t.Error("the lines count as missing")
 	}
 }

@@ -4,13 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"math"
 	"os"
 	"path"
 
 	"fletch/internal/base/files/consumed"
-	"fletch/internal/base/files/ledger"
 	"fletch/internal/base/files/manifest"
 )
 
@@ -44,9 +41,7 @@ func (o *output) consumedAt(ctx context.Context, m manifest.Manifest) (out consu
 	if m.Job == "" {
 		out.Occupied, err = o.isOccupied(ctx)
 	} else if m.Consumed != nil && consumed.Check(m.Consumed) == nil { // otherwise Output.List reports it
-		if out.File, err = o.download(ctx, m.Consumed); errors.Is(err, ErrNotFound) {
-			err = nil
-		}
+		out.File, err = o.download(ctx, m.Consumed)
 	}
 	return out, err
 }
@@ -76,16 +71,17 @@ func (o *output) isOccupied(ctx context.Context) (bool, error) {
 const maxHeldList = 1 << 20
 
 // download returns a copy of a list, because each listed file needs a read in it. A large one is in a temporary file without a name.
+// It returns nil if the list is missing.
 func (o *output) download(ctx context.Context, d *manifest.Consumed) (consumed.File, error) {
 	is, err := o.client.Stat(ctx, o.key(d.Name))
 	if err != nil {
-		return nil, err
+		return nil, Ignore(err, ErrNotFound)
 	}
 	size := min(is.Size, d.Bytes+1) // enough to see that it is too long
 	if size <= maxHeldList {
 		text, err := o.bytes(ctx, is, 0, size)
 		if err != nil {
-			return nil, err
+			return nil, Ignore(err, ErrNotFound)
 		}
 		return consumed.InMemory(text), nil
 	}
@@ -97,50 +93,7 @@ func (o *output) download(ctx context.Context, d *manifest.Consumed) (consumed.F
 		_, err = o.copy(ctx, f, is.Key, size)
 	}
 	if err != nil {
-		return nil, errors.Join(err, f.Close())
+		return nil, errors.Join(Ignore(err, ErrNotFound), f.Close())
 	}
 	return f, nil
-}
-
-// writeConsumed writes the list that follows that of the manifest m, and returns its description.
-func (o *output) writeConsumed(ctx context.Context, change *consumed.Change, m manifest.Manifest) (next *manifest.Consumed, err error) {
-	var old io.Reader
-	if change.Extends {
-		f, err := o.download(ctx, m.Consumed)
-		if errors.Is(err, ErrNotFound) {
-			return nil, consumed.Damaged(m.Consumed, "does not exist")
-		} else if err != nil {
-			return nil, err
-		}
-		defer f.Close()
-		old = io.NewSectionReader(f, 0, math.MaxInt64)
-	}
-	name := consumedName(o.jobID)
-	err = o.writeObject(o.key(name), func(w io.Writer) (err error) {
-		next, err = change.Apply(w, name, o.jobID, old, m)
-		return err
-	})
-	return next, err
-}
-
-// writePages adds the parts of a manifest to the ledger, and writes the pages that are not there yet.
-func (o *output) writePages(ctx context.Context, commit *ledger.Commit, added manifest.Manifest, there contents) error {
-	pages, err := commit.FinishParts(ctx, added)
-	if err != nil {
-		return err
-	}
-	for _, p := range pages {
-		name := manifest.PageName(p.ID)
-		if _, exists := there.files[name]; exists {
-			continue
-		}
-		err := o.writeObject(o.key(name), func(w io.Writer) error {
-			_, err := w.Write(p.Content)
-			return err
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }

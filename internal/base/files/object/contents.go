@@ -106,11 +106,8 @@ func (c *contents) isOrphan(name string, named map[string]bool) bool {
 // namesIn returns the names of the parts in a manifest, of its list of consumed files, and of its ledger's pages.
 func namesIn(m manifest.Manifest) map[string]bool {
 	named := m.PartSet()
-	if m.Consumed != nil {
-		named[m.Consumed.Name] = true
-	}
-	for _, page := range m.Pages() {
-		named[page] = true
+	for _, name := range m.LedgerFiles() {
+		named[name] = true
 	}
 	return named
 }

@@ -78,7 +78,7 @@ func (o *output) updateTombstones(ctx context.Context, there contents, m manifes
 	for _, t := range all {
 		var err error
 		repaired := slices.ContainsFunc(m.Removed, func(name string) bool { return manifest.Wrote(t.job, name) })
-		switch published := m.Job == t.job || hasPartOf(m, t.job); {
+		switch published := m.HasResultOf(t.job); {
 		case published && t.active: // its manifest has landed late
 			_, err = o.client.Put(ctx, t.key(), nil, Condition{})
 		case !published && !t.active && (replaced || repaired || there.jobs[t.job]):
@@ -94,10 +94,6 @@ func (o *output) updateTombstones(ctx context.Context, there contents, m manifes
 func (o *output) activate(ctx context.Context, t tombstone) error {
 	_, err := o.client.Put(ctx, t.key(), []byte("removed\n"), Condition{})
 	return err
-}
-
-func hasPartOf(m manifest.Manifest, job string) bool {
-	return slices.ContainsFunc(m.Parts, func(p manifest.Part) bool { return manifest.Wrote(job, p.Name) })
 }
 
 // dropLateParts removes the parts that have landed after their clean-up.

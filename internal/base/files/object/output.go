@@ -93,14 +93,14 @@ func (o *output) Create(attempt string, partition int) (*partfile.Writer, error)
 	if strings.HasSuffix(attempt, manifest.QuarantineMark) {
 		return o.CreateList(attempt, partition)
 	}
-	return o.create(stagedName(attempt, partition), partName(attempt, partition, o.loc.Suffix), partition, false)
+	return o.create(partfile.Name(attempt, partition), partName(attempt, partition, o.loc.Suffix), partition, false)
 }
 
 // CreateIn implements publish.StoreOutput. The number comes first in the part's name, so that the names sort in the order of the files. The list of
 // the files is committed after them.
 func (o *output) CreateIn(directory string, number int, attempt string, partition int) (*partfile.Writer, error) {
 	part := path.Join(directory, partName(fmt.Sprintf("%05d-%s", number, attempt), partition, o.loc.Suffix))
-	return o.create(stagedName(fmt.Sprintf("%s-%d", attempt, number), partition), part, partition, true)
+	return o.create(partfile.Name(fmt.Sprintf("%s-%d", attempt, number), partition), part, partition, true)
 }
 
 // maxKey is how long a key may be in all stores, in bytes. A small part would only fail when the job is published.
@@ -128,14 +128,10 @@ func (o *output) writerOf(f *file, partition int) (*partfile.Writer, error) {
 
 // CreateList implements publish.StoreOutput. What the process reads before it publishes the output is an object of its own.
 func (o *output) CreateList(attempt string, partition int) (*partfile.Writer, error) {
-	name := stagedName(attempt, partition)
+	name := partfile.Name(attempt, partition)
 	f := o.newFile(o.staged(name))
 	f.name = name
 	return o.writerOf(f, partition)
-}
-
-func stagedName(attempt string, partition int) string {
-	return fmt.Sprintf("%s.%05d", attempt, partition)
 }
 
 // readManifest returns the manifest of the output and its version, which is empty if there is none.

@@ -1,7 +1,6 @@
 package object
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -15,7 +14,9 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/base/diag/failpoint"
+	"fletch/internal/base/files/localfs"
 	"fletch/internal/base/files/manifest"
+	"fletch/internal/base/files/publish"
 	"fletch/internal/base/plan"
 )
 
@@ -34,29 +35,18 @@ func (o *output) expandLists(ctx context.Context, parts []plan.Part) ([]plan.Par
 	return slices.Concat(files...), err
 }
 
-func (o *output) filesOf(ctx context.Context, p plan.Part) (files []plan.Part, err error) {
-	name, isList := strings.CutSuffix(p.Name, plan.ListMark)
-	if !isList {
+func (o *output) filesOf(ctx context.Context, p plan.Part) (files []plan.Part, _ error) {
+	if !strings.HasSuffix(p.Name, plan.ListMark) {
 		return []plan.Part{p}, nil
 	}
-	if p.Files == 0 && p.CRC32C == 0 { // it has no list: see publish.DirectoryParts
-		return nil, nil
+	listed, err := publish.ReadList(p, func(name string) ([]byte, string, error) {
+		text, _, err := o.read(ctx, o.staged(name))
+		return text, o.name.with(o.staged(name)).String(), err
+	})
+	for _, f := range listed {
+		files = append(files, f.Part)
 	}
-	list, _, err := o.read(ctx, o.staged(name))
-	if err == nil {
-		err = o.checkSum(name, p, crc32.Checksum(list, castagnoli))
-	}
-	if err != nil {
-		return nil, err
-	}
-	for d := json.NewDecoder(bytes.NewReader(list)); d.More(); {
-		var listed struct{ Part plan.Part }
-		if err := d.Decode(&listed); err != nil {
-			return nil, fmt.Errorf("read %s: %w", o.name.with(o.staged(name)), err)
-		}
-		files = append(files, listed.Part)
-	}
-	return files, nil
+	return files, err
 }
 
 // completingBytes bounds the records that are in memory while their parts are completed. Those of small parts hold the content.
@@ -102,7 +92,7 @@ func (o *output) completePart(ctx context.Context, record Object, p plan.Part) (
 		return "", fault.Permanentf("part %s has %d bytes, but %d were committed", p.Name, c.Bytes, p.Bytes)
 	}
 	if c.Upload == "" {
-		if err := o.checkSum(p.Name, p, crc32.Checksum(c.Content, castagnoli)); err != nil {
+		if err := o.checkSum(p.Name, p, crc32.Checksum(c.Content, localfs.Castagnoli)); err != nil {
 			return "", err
 		}
 	}

@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"maps"
 	"slices"
 
 	"fletch/fault"
 	"fletch/internal/base/diag/failpoint"
+	"fletch/internal/base/files/consumed"
 	"fletch/internal/base/files/ledger"
 	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/files/publish"
@@ -123,10 +125,7 @@ func (o *output) commit(ctx context.Context, parts, quarantine []plan.Part) (m m
 	return m, nil, fmt.Errorf("output %s %w: %w", o.name, publish.ErrMaybePublished, err)
 }
 
-// isPublished reports whether a manifest has parts of the job.
-func (o *output) isPublished(m manifest.Manifest) bool {
-	return m.WrittenBy(o.jobID) || m.Has(o.loc.Update) || hasPartOf(m, o.jobID)
-}
+func (o *output) isPublished(m manifest.Manifest) bool { return m.HasCommit(o.jobID, o.loc.Update) }
 
 // commitParts completes the parts' uploads, and then writes the manifest. m is the existing manifest, with the given version.
 //
@@ -138,19 +137,24 @@ func (o *output) isPublished(m manifest.Manifest) bool {
 //   - After the manifest: a published output, perhaps with the earlier quarantine and with replaced parts. The reservation is still there,
 //     so whoever cleans up finishes both.
 func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version string, parts, quarantine []plan.Part) (manifest.Manifest, error) {
-	commit, err := publish.BeginCommit(ctx, m, o.loc)
+	commit, err := publish.BeginCommit(ctx, o.jobID, o.loc, m, quarantine)
 	if err != nil {
 		return m, err
 	}
-	commit.SetQuarantine(quarantine)
-	change := commit.Index
 	there, err := o.unchanged(ctx, m, version)
 	if err != nil {
 		return m, err
 	}
+	open := func(d *manifest.Consumed) (consumed.File, error) { return o.download(ctx, d) }
+	write := func(name string, content func(io.Writer) error) error {
+		if _, exists := there.files[name]; exists && manifest.IsPage(name) {
+			return nil
+		}
+		return o.writeObject(o.key(name), content)
+	}
 	removed, err := o.removedParts(ctx, m, there.contents, commit.Run.Removal)
-	if err == nil && change != nil { // like the parts, before the reservation is checked again: see Abort
-		commit.Manifest.Consumed, err = o.writeConsumed(ctx, change, m)
+	if err == nil { // like the parts, before the reservation is checked again: see Abort
+		err = commit.WriteIndex(consumedName(o.jobID), open, write)
 	}
 	if err != nil {
 		return m, err
@@ -163,27 +167,26 @@ func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version s
 	if err != nil {
 		return m, err
 	}
-	earlier, err := o.previousQuarantine(ctx, m, there.contents, commit.Run.Removal)
+	earlier, lines, err := o.previousQuarantine(ctx, m, there.contents, commit.Run.Removal)
 	if err != nil {
 		return m, err
 	}
-	added := manifest.New(o.jobID, func(i int) string { return names[i] }, files, append(earlier.parts, quarantine...))
-	added.Members = o.loc.Members
-	if err := o.writePages(ctx, commit, added, there.contents); err != nil {
+	added := manifest.New(o.jobID, func(i int) string { return names[i] }, files, append(lines, quarantine...))
+	stays := func(name string) bool { return there.files[name].Key != "" && !removed[name] }
+	next, err := commit.Complete(ctx, added, stays, write)
+	if err != nil {
 		return m, err
 	}
-	stays := func(name string) bool { return there.files[name].Key != "" && !removed[name] }
-	next := commit.Manifest.Extended(added, stays)
-	if earlier.cut && next.Quarantine == nil {
+	if earlier.Cut && next.Quarantine == nil {
 		removed[manifest.QuarantineName] = true
 	}
 	next.Removed = slices.Sorted(maps.Keys(removed))
 	err = o.stageQuarantine(ctx, next, earlier, quarantine)
 	_, exists := there.files[manifest.QuarantineName]
-	if err == nil && (len(quarantine) > 0 || earlier.cut || exists && o.loc.Mode == plan.Replace) {
+	if err == nil && (len(quarantine) > 0 || earlier.Cut || exists && o.loc.Mode == plan.Replace) {
 		err = o.fenceQuarantine(ctx, version)
 	}
-	if err == nil && version != "" && len(files) == 0 && change == nil && !there.holder.Empty { // see Abort
+	if err == nil && version != "" && len(files) == 0 && commit.Index == nil && !there.holder.Empty { // see Abort
 		there.holder.Empty = true
 		err = o.rewrite(ctx, there.holder, there.version)
 	}

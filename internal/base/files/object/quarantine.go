@@ -22,57 +22,47 @@ func (o *output) stagedQuarantine(m manifest.Manifest) string {
 	return o.staged("quarantine-" + m.Quarantine.CRC32C)
 }
 
-// earlierLines are those of the existing quarantine that a commit keeps.
-type earlierLines struct {
-	parts []plan.Part           // one that describes them, if there are any
-	copy  func(io.Writer) error // nil if there are none
-	cut   bool                  // a repair removes others, or the file
-}
-
-// previousQuarantine describes the file that an appended output continues, if there is one. A user may have removed or
-// edited it since m was written. r may be nil.
+// previousQuarantine returns the lines that an appended output keeps, and a part that describes them if there are any.
+// A user may have removed or edited the file since m was written. It reads only the listed version, because a faster
+// publisher of the job may replace the file. r may be nil.
 func (o *output) previousQuarantine(
 	ctx context.Context, m manifest.Manifest, there contents, r *plan.Removal,
-) (earlierLines, error) {
+) (left manifest.Remainder, _ []plan.Part, err error) {
 	is, ok := there.files[manifest.QuarantineName]
 	if _, complete := there.files[manifestName]; !ok || !complete || o.loc.Mode != plan.Append {
-		return earlierLines{}, nil
+		return left, nil, nil
 	}
-	if r != nil {
-		return o.remainingLines(ctx, is, *r)
+	file := rangeReader(func(offset, length int64) ([]byte, error) { return o.bytes(ctx, is, offset, length) })
+	if left, err = manifest.RemainderOf(file, is.Size, r); !left.Exists() {
+		return left, nil, err
 	}
-	all := o.firstLines(ctx, is.Size)
-	if q := m.Quarantine; q != nil && q.Bytes == is.Size {
-		return earlierLines{parts: []plan.Part{{Rows: q.Rows, Bytes: q.Bytes, CRC32C: q.Sum()}}, copy: all}, nil
+	if q := m.Quarantine; q != nil && q.Bytes == is.Size && r == nil {
+		return left, []plan.Part{{Rows: q.Rows, Bytes: q.Bytes, CRC32C: q.Sum()}}, nil
 	}
 	var lines manifest.Tally
-	err := all(&lines)
-	return earlierLines{parts: []plan.Part{lines.Part}, copy: all}, err
+	err = left.Copy(&lines)
+	return left, []plan.Part{lines.Part}, err
 }
 
-// firstLines returns a function that copies the beginning of the existing quarantine.
-func (o *output) firstLines(ctx context.Context, size int64) func(io.Writer) error {
-	return func(w io.Writer) (err error) {
-		if size > 0 {
-			_, err = o.copy(ctx, w, o.key(manifest.QuarantineName), size)
-		}
-		return err
-	}
+// rangeReader is an io.ReaderAt for ranges that lie within an object.
+type rangeReader func(offset, length int64) ([]byte, error)
+
+func (read rangeReader) ReadAt(p []byte, offset int64) (int, error) {
+	text, err := read(offset, int64(len(p)))
+	return copy(p, text), err
 }
 
 // stageQuarantine stages the file that a manifest describes, unless it stays as it is: the earlier lines, and then
 // those that attempts have quarantined.
 func (o *output) stageQuarantine(
-	ctx context.Context, m manifest.Manifest, earlier earlierLines, parts []plan.Part,
+	ctx context.Context, m manifest.Manifest, earlier manifest.Remainder, parts []plan.Part,
 ) error {
-	if len(parts) == 0 && !earlier.cut || m.Quarantine == nil {
+	if len(parts) == 0 && !earlier.Cut || m.Quarantine == nil {
 		return nil
 	}
 	return o.writeObject(o.stagedQuarantine(m), func(w io.Writer) error {
-		if earlier.copy != nil {
-			if err := earlier.copy(w); err != nil {
-				return err
-			}
+		if err := earlier.Copy(w); err != nil {
+			return err
 		}
 		for some := range slices.Chunk(parts, partsAtOnce) {
 			if err := o.joinQuarantine(ctx, w, some); err != nil {

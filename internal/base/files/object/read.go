@@ -8,14 +8,13 @@ import (
 	"io"
 
 	"fletch/fault"
+	"fletch/internal/base/files/localfs"
 	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/plan"
 )
 
 // maxReads is how often bytes are asked for until all of them arrive.
 const maxReads = 5
-
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // content is that of a small object in one version.
 type content struct {
@@ -93,7 +92,7 @@ func (o *output) copy(ctx context.Context, w io.Writer, key string, length int64
 		if err != nil {
 			return 0, err
 		}
-		sum = crc32.Update(sum, castagnoli, text)
+		sum = crc32.Update(sum, localfs.Castagnoli, text)
 		if _, err := w.Write(text); err != nil {
 			return 0, err
 		}

@@ -70,24 +70,3 @@ func (o *output) removedParts(
 	}
 	return removed, err
 }
-
-// remainingLines returns what a repair leaves of the quarantine. It reads only the given version, because a faster
-// publisher of the job may replace the file.
-func (o *output) remainingLines(ctx context.Context, is Object, r plan.Removal) (earlierLines, error) {
-	file := rangeReader(func(offset, length int64) ([]byte, error) { return o.bytes(ctx, is, offset, length) })
-	left, err := manifest.RemainderOf(file, is.Size, r)
-	if err != nil || left.Size() == 0 {
-		return earlierLines{cut: true}, err
-	}
-	var lines manifest.Tally
-	err = left.Copy(&lines)
-	return earlierLines{parts: []plan.Part{lines.Part}, copy: left.Copy, cut: left.Size() < is.Size}, err
-}
-
-// rangeReader is an io.ReaderAt for ranges that lie within an object.
-type rangeReader func(offset, length int64) ([]byte, error)
-
-func (read rangeReader) ReadAt(p []byte, offset int64) (int, error) {
-	text, err := read(offset, int64(len(p)))
-	return copy(p, text), err
-}

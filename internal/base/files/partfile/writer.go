@@ -126,3 +126,6 @@ func (w *Writer) wrap(err error) error {
 	}
 	return localfs.OfMachine(fmt.Errorf("write output part %s: %w", w.part.Name, err))
 }
+
+// Name returns the name of an attempt's part until it is published.
+func Name(attempt string, partition int) string { return fmt.Sprintf("%s.%05d", attempt, partition) }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"path/filepath"
 	"slices"
@@ -90,12 +89,7 @@ func readConsumed(dir vfs.File) (o consumed.Output, err error) {
 	if consumed.Check(d) != nil {
 		return o, nil //nolint:nilerr // Output.List reports it, unless the user adopts the present files
 	}
-	f, err := vfs.OpenRegular(filepath.Join(dir.StablePath(), d.Name))
-	if err == nil {
-		o.File = f
-	} else if localfs.IsMissing(err) {
-		err = nil
-	}
+	o.File, err = openIndex(dir.StablePath(), d)
 	return o, err
 }
 
@@ -110,24 +104,13 @@ func hasMoved(dir vfs.File, path string) (bool, error) {
 	return err == nil && !vfs.SameFile(opened, named), err
 }
 
-// writeConsumed writes the next list into the directory that becomes the output. That has links to the files of the present output, whose
-// manifest is m. The list always has the same name, so that keepLateFiles does not bring back the old one. It returns its description.
-func (o *dirOutput) writeConsumed(ready string, change *consumed.Change, m manifest.Manifest) (next *manifest.Consumed, err error) {
-	var old vfs.File
-	if change.Extends {
-		if old, err = vfs.OpenRegular(filepath.Join(ready, m.Consumed.Name)); localfs.IsMissing(err) {
-			return nil, consumed.Damaged(m.Consumed, "does not exist")
-		} else if err != nil {
-			return nil, err
-		}
-		defer old.Close()
+// openIndex opens the list of consumed files in a directory. It returns nil if that is missing.
+func openIndex(dir string, d *manifest.Consumed) (consumed.File, error) {
+	f, err := vfs.OpenRegular(filepath.Join(dir, d.Name))
+	if localfs.IsMissing(err) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
 	}
-	err = o.writeAtomically(filepath.Join(ready, manifest.ConsumedName), func(w io.Writer) (err error) {
-		next, err = change.Apply(w, manifest.ConsumedName, o.jobID, old, m)
-		return err
-	})
-	if err == nil && change.Extends && m.Consumed.Name != manifest.ConsumedName { // it was committed by manifest
-		err = vfs.Remove(filepath.Join(ready, m.Consumed.Name))
-	}
-	return next, err
+	return f, nil
 }

@@ -10,12 +10,14 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
 	"fletch/fault"
 	"fletch/internal/base/coord/lease"
 	"fletch/internal/base/diag/failpoint"
+	"fletch/internal/base/files/consumed"
 	"fletch/internal/base/files/leases"
 	"fletch/internal/base/files/localfs"
 	"fletch/internal/base/files/manifest"
@@ -207,7 +209,7 @@ func (o *dirOutput) Create(attempt string, partition int) (*partfile.Writer, err
 	if err := checkPartName(attempt, partition); err != nil {
 		return nil, err
 	}
-	name := partName(attempt, partition)
+	name := partfile.Name(attempt, partition)
 	var models []string
 	if strings.HasSuffix(attempt, manifest.QuarantineMark) {
 		models = o.loc.OtherOutputs
@@ -282,7 +284,6 @@ func (o *dirOutput) explain(err error) error {
 // renamed publish/ or removed the staging directory, so the manifest is read again after it (invariant 4).
 func (o *dirOutput) ensureVisible(names partNames, parts, quarantine []plan.Part) error {
 	m := newManifest(o.jobID, names, parts, quarantine)
-	m.Members = o.loc.Members
 	there, err := o.holds(m)
 	if err == nil && !there {
 		if err = o.makeVisible(names, parts, quarantine); err == nil || errors.Is(err, ErrPublished) || !o.isPublished(m) {
@@ -300,16 +301,13 @@ func (o *dirOutput) isComplete() bool {
 	return err == nil && o.isIn(m)
 }
 
-// isIn reports whether a manifest proves the job's commit. A later job may have replaced its parts.
-func (o *dirOutput) isIn(m manifest.Manifest) bool {
-	return m.WrittenBy(o.jobID) || m.Has(o.loc.Update) || o.loc.Mode != plan.Create && o.names().among(m.Parts) // only then the names contain the job
-}
+func (o *dirOutput) isIn(m manifest.Manifest) bool { return m.HasCommit(o.jobID, o.loc.Update) }
 
 func (o *dirOutput) names() partNames {
 	if o.loc.Mode == plan.Create {
-		return partNames{suffix: o.loc.Suffix}
+		return partNames{rest: o.loc.Suffix}
 	}
-	return partNames{job: o.jobID, suffix: o.loc.Suffix}
+	return partNames{rest: "-" + o.jobID + o.loc.Suffix}
 }
 
 // holds reports whether the output exists and was made from the same parts for the same job. An output that was appended is there as
@@ -366,52 +364,72 @@ func (o *dirOutput) wrap(err error) error {
 }
 
 // fill makes the directory that follows the output previous, which has the manifest m. For a new output, these are nil and empty.
-func (o *dirOutput) fill(ready string, previous vfs.File, m manifest.Manifest, names partNames, parts, quarantine []plan.Part) error {
+func (o *dirOutput) fill(
+	ready string, previous vfs.File, m manifest.Manifest, names partNames, parts, quarantine []plan.Part,
+) error {
 	ctx := context.Background()
-	commit, err := BeginCommit(ctx, m, o.loc)
+	commit, err := BeginCommit(ctx, o.jobID, o.loc, m, quarantine)
 	if err != nil {
 		return err
 	}
-	commit.SetQuarantine(quarantine)
-	next, change := &commit.Manifest, commit.Index
+	extends := previous != nil && o.loc.Mode == plan.Append
 	if previous != nil {
-		err = o.checkSwappable(previous, m.Consumed != nil || change != nil || len(next.Runs) > 0 || next.HasPositions())
+		hasIndex := m.Consumed != nil || commit.Index != nil
+		err = o.checkSwappable(previous, hasIndex || len(commit.Manifest.Runs) > 0 || commit.Manifest.HasPositions())
 	}
-	if err == nil && previous != nil && o.loc.Mode == plan.Append {
-		var earlier []plan.Part
-		names.first, earlier, err = o.extend(previous, ready, m, commit.Run.Removal)
-		quarantine = append(earlier, quarantine...)
+	if err == nil && extends {
+		names.first, err = o.extend(previous, ready, m, commit.Run.Removal)
 	}
-	if err == nil && change != nil {
-		next.Consumed, err = o.writeConsumed(ready, change, m)
+	if err == nil {
+		quarantine, err = o.writeQuarantine(ready, extends, commit.Run.Removal, quarantine)
 	}
 	if err != nil {
 		return err
+	}
+	write := func(name string, content func(io.Writer) error) error {
+		return o.writeAtomically(filepath.Join(ready, name), content)
+	}
+	// The list always has the same name, so that keepLateFiles does not bring back the old one.
+	open := func(d *manifest.Consumed) (consumed.File, error) { return openIndex(ready, d) }
+	if err := commit.WriteIndex(manifest.ConsumedName, open, write); err != nil {
+		return err
+	}
+	var unknown error
+	stays := func(name string) bool {
+		there, err := localfs.IsTaken(filepath.Join(ready, name))
+		unknown = cmp.Or(unknown, err)
+		return there
 	}
 	added := newManifest(o.jobID, names, parts, quarantine)
-	added.Members = o.loc.Members
-	*next = next.Extended(added, func(name string) bool {
-		there, failed := localfs.IsTaken(filepath.Join(ready, name))
-		err = cmp.Or(err, failed)
-		return there
-	})
-	if err != nil {
+	next, err := commit.Complete(ctx, added, stays, write)
+	if err = cmp.Or(err, unknown); err != nil {
 		return err
 	}
-	pages, err := commit.FinishParts(ctx, added)
-	if err == nil {
-		err = o.writePages(ready, m, *next, pages)
-	}
-	if err != nil {
+	if err := unlinkSuperseded(ready, m, next); err != nil {
 		return err
 	}
-	return o.assemble(ready, added, parts, quarantine, next.Encode())
+	return o.assemble(ready, added, parts, next.Encode())
+}
+
+// unlinkSuperseded removes the links to the files of the present ledger that the next one lacks.
+func unlinkSuperseded(ready string, present, next manifest.Manifest) error {
+	kept := next.LedgerFiles()
+	for _, name := range present.LedgerFiles() {
+		isOurs := manifest.IsPage(name) || manifest.IsConsumed(name) // a damaged manifest may name any path
+		if !isOurs || slices.Contains(kept, name) {
+			continue
+		}
+		if err := vfs.Remove(filepath.Join(ready, name)); err != nil && !localfs.IsMissing(err) {
+			return err
+		}
+	}
+	return nil
 }
 
 // assemble fills the directory that becomes the output, and makes it durable (invariant 2). The content of the parts was synced when they were
 // committed, so only their new names need a sync: first in the directories of sink.By, and last in ready, which also has the manifest.
 // Only that last sync flushes the drive.
-func (o *dirOutput) assemble(ready string, m manifest.Manifest, parts, quarantine []plan.Part, text []byte) error {
+func (o *dirOutput) assemble(ready string, m manifest.Manifest, parts []plan.Part, text []byte) error {
 	directories := directoriesOf(m)
 	for _, dir := range directories {
 		if err := vfs.Mkdir(filepath.Join(ready, dir), 0o777); err != nil && !errors.Is(err, os.ErrExist) {
@@ -421,7 +439,7 @@ func (o *dirOutput) assemble(ready string, m manifest.Manifest, parts, quarantin
 	for i, p := range parts {
 		var err error
 		if p.Count() == 0 { // only now that ready exists, so that both are in the same staging directory
-			_, err = o.readList(p)
+			_, err = ReadList(p, o.readStaged)
 		} else {
 			err = o.place(p, filepath.Join(ready, m.Parts[i].Name))
 		}
@@ -439,16 +457,7 @@ func (o *dirOutput) assemble(ready string, m manifest.Manifest, parts, quarantin
 			return err
 		}
 	}
-	if len(quarantine) > 0 {
-		if err := o.writeQuarantine(filepath.Join(ready, manifest.QuarantineName), quarantine); err != nil {
-			return err
-		}
-	}
-	err := o.writeAtomically(filepath.Join(ready, manifest.Name), func(w io.Writer) error {
-		_, err := w.Write(text)
-		return err
-	})
-	if err != nil {
+	if err := o.writeAtomically(filepath.Join(ready, manifest.Name), contentOf(text)); err != nil {
 		return err
 	}
 	return durable.SyncDir(ready)

@@ -22,7 +22,7 @@ import (
 // Until the output is published, these are parts in the staging directory, and the part itself is a list of them:
 //
 //	<attempt>-<n>.<partition>   the nth file
-//	<attempt>.<partition>       a directoryPart on each line, as JSON; missing if there are no files, except in partition 0
+//	<attempt>.<partition>       a ListedFile on each line, as JSON; missing if there are no files, except in partition 0
 //
 // The list is committed after all its files, and the attempt's result has the list's checksum. So a result names only durable files, and a
 // publisher takes exactly those. Files that a crash leaves without a list are never published.
@@ -39,13 +39,13 @@ type DirectoryParts struct {
 	list      *partfile.Writer
 	mu        struct {
 		sync.Mutex
-		listed []directoryPart
+		listed []ListedFile
 		files  []partfile.File // committed
 	}
 }
 
-// directoryPart is a committed file and the directory to which it belongs.
-type directoryPart struct {
+// ListedFile is a committed file and the directory to which it belongs.
+type ListedFile struct {
 	number    int
 	Directory string    `json:"directory"`
 	Part      plan.Part `json:"part"`
@@ -84,16 +84,16 @@ func (d *DirectoryParts) Add(directory string, w *partfile.Writer) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.mu.files = append(d.mu.files, w.File) // without the writer's buffer
-	d.mu.listed = append(d.mu.listed, directoryPart{w.Number, directory, part})
+	d.mu.listed = append(d.mu.listed, ListedFile{w.Number, directory, part})
 	return nil
 }
 
 // Commit makes the part durable. Its Bytes and Rows are those of the files, its checksum is that of the list.
 func (d *DirectoryParts) Commit() (plan.Part, error) {
 	listed := d.mu.listed
-	slices.SortFunc(listed, func(a, b directoryPart) int { return a.number - b.number })
+	slices.SortFunc(listed, func(a, b ListedFile) int { return a.number - b.number })
 	if len(listed) == 0 && d.partition > 0 {
-		return plan.Part{Name: partName(d.attempt, d.partition) + plan.ListMark, Partition: d.partition}, nil
+		return plan.Part{Name: partfile.Name(d.attempt, d.partition) + plan.ListMark, Partition: d.partition}, nil
 	}
 	create := d.output.Create
 	if o, ok := d.output.(StoreOutput); ok {
@@ -148,7 +148,7 @@ func (o *dirOutput) expandLists(parts []plan.Part) (files []plan.Part, directori
 		if p.Files == 0 {
 			continue
 		}
-		listed, err := o.readList(p)
+		listed, err := ReadList(p, o.readStaged)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -162,17 +162,13 @@ func (o *dirOutput) expandLists(parts []plan.Part) (files []plan.Part, directori
 	return files, directories, nil
 }
 
-// readList returns the files in the list of a part. Even for a part without files, it fails if that had a list which is
-// gone.
-func (o *dirOutput) readList(p plan.Part) (listed []directoryPart, err error) {
+// ReadList returns the files in the list of a part. Even for a part without files, it fails if that had a list which is
+// gone. read returns a staged file, and its path for messages.
+func ReadList(p plan.Part, read func(name string) (text []byte, path string, _ error)) (listed []ListedFile, _ error) {
 	if p.Files == 0 && p.CRC32C == 0 {
 		return nil, nil
 	}
-	path, err := o.staged(strings.TrimSuffix(p.Name, plan.ListMark))
-	if err != nil {
-		return nil, err
-	}
-	text, err := vfs.ReadRegular(path, maxList)
+	text, path, err := read(strings.TrimSuffix(p.Name, plan.ListMark))
 	if err != nil {
 		return nil, err
 	}
@@ -180,7 +176,7 @@ func (o *dirOutput) readList(p plan.Part) (listed []directoryPart, err error) {
 		return nil, fault.Permanentf("%s has the checksum %08x, but was committed with %08x", path, is, p.CRC32C)
 	}
 	for d := json.NewDecoder(bytes.NewReader(text)); d.More(); {
-		var p directoryPart
+		var p ListedFile
 		if err := d.Decode(&p); err != nil {
 			return nil, fmt.Errorf("read %s: %w", path, err)
 		}
@@ -190,4 +186,11 @@ func (o *dirOutput) readList(p plan.Part) (listed []directoryPart, err error) {
 		listed = append(listed, p)
 	}
 	return listed, nil
+}
+
+func (o *dirOutput) readStaged(name string) (text []byte, path string, err error) {
+	if path, err = o.staged(name); err == nil {
+		text, err = vfs.ReadRegular(path, maxList)
+	}
+	return text, path, err
 }

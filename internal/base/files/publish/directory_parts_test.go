@@ -10,6 +10,7 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/files/partfile"
 	"fletch/internal/base/plan"
 	"fletch/internal/base/sys/vfs/hookfs"
 )
@@ -164,6 +165,6 @@ func TestEmptyResultWithoutList(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "out")
 	o, err := NewOutput("job-1", at(path))
 	must(t, err)
-	must(t, o.Publish([]plan.Part{{Name: partName("a", 0) + plan.ListMark}}))
+	must(t, o.Publish([]plan.Part{{Name: partfile.Name("a", 0) + plan.ListMark}}))
 	wantDirectories(t, path)
 }

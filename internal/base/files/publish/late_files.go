@@ -190,10 +190,7 @@ func (s *staging) swappedOut() ([]string, error) {
 // isAppendedTo reports whether the output has the job's append. Unlike isIn, it is false once that was replaced.
 func (s *staging) isAppendedTo(output vfs.File) (bool, error) {
 	m, err := readManifest(output.StablePath())
-	return m.Job == s.job || slices.ContainsFunc(m.Parts, func(p manifest.Part) bool {
-		_, rest, _ := manifest.PartNumber(path.Base(p.Name))
-		return strings.HasPrefix(rest+".", "-"+s.job+".")
-	}), err
+	return m.HasResultOf(s.job), err
 }
 
 // rescueLateFiles merges what the job's publishers have left unmerged. It must succeed before the staging directory is

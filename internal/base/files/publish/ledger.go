@@ -3,19 +3,15 @@ package publish
 import (
 	"context"
 	"errors"
-	"io"
 	"path/filepath"
-	"slices"
 
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/base/files/consumed"
 	"fletch/internal/base/files/ledger"
 	"fletch/internal/base/files/localfs"
 	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/plan"
 	"fletch/internal/base/sys/durable"
-	"fletch/internal/base/sys/vfs"
 )
 
 // OpenLedger reads the ledger of an output of files.
@@ -45,15 +41,6 @@ func SyncPublished(output string) error {
 	return nil
 }
 
-// BeginCommit begins the commit to an output of files that has the manifest m.
-func BeginCommit(ctx context.Context, m manifest.Manifest, loc plan.Location) (*ledger.Commit, error) {
-	l, err := ledger.Open(loc.Path, consumed.Output{Manifest: m}, LedgerStore(loc.Path))
-	if err != nil {
-		return nil, err
-	}
-	return l.Begin(ctx, loc, LedgerStore(loc.CopyOf))
-}
-
 // LedgerStore is the name of an output. It implements ledger.Store.
 type LedgerStore string
 
@@ -66,28 +53,4 @@ func (s LedgerStore) Page(ctx context.Context, id string) ([]byte, error) {
 func (s LedgerStore) State(ctx context.Context) (manifest.State, error) {
 	m, err := ManifestAt(ctx, string(s))
 	return m.State, err
-}
-
-// writePages gives the directory that becomes the output the pages of the next manifest. It may have links to those of
-// the present one.
-func (o *dirOutput) writePages(ready string, present, next manifest.Manifest, pages []ledger.Page) error {
-	for _, p := range pages {
-		err := o.writeAtomically(filepath.Join(ready, manifest.PageName(p.ID)), func(w io.Writer) error {
-			_, err := w.Write(p.Content)
-			return err
-		})
-		if err != nil {
-			return err
-		}
-	}
-	kept := next.Pages()
-	for _, name := range present.Pages() {
-		if slices.Contains(kept, name) {
-			continue
-		}
-		if err := vfs.Remove(filepath.Join(ready, name)); err != nil && !localfs.IsMissing(err) {
-			return err
-		}
-	}
-	return nil
 }

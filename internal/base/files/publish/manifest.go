@@ -24,9 +24,8 @@ import (
 // partNames gives the parts of an output their names. In a directory that may have had other parts before, the names contain the job's
 // ID. So a reader that has listed the directory never opens a part of another job by accident.
 type partNames struct {
-	first  int    // the number of the first part
-	job    string // empty if the directory is new
-	suffix string
+	first int    // the number of the first part
+	rest  string // what follows the number
 	// directories are those of the parts; nil if there are none.
 	directories []string
 }
@@ -34,27 +33,11 @@ type partNames struct {
 // of returns the name of the ith part. All numbers have the same width, so that the names sort in the order of the parts.
 func (n partNames) of(i, parts int) string {
 	digits := max(5, len(strconv.Itoa(n.first+parts-1)))
-	name := fmt.Sprintf("part-%0*d%s", digits, n.first+i, n.rest())
+	name := fmt.Sprintf("part-%0*d%s", digits, n.first+i, n.rest)
 	if n.directories != nil {
 		name = path.Join(n.directories[i], name)
 	}
 	return name
-}
-
-// rest is the end of a name, after the number.
-func (n partNames) rest() string {
-	if n.job == "" {
-		return n.suffix
-	}
-	return "-" + n.job + n.suffix
-}
-
-// among reports whether one of the parts has such a name.
-func (n partNames) among(parts []manifest.Part) bool {
-	return slices.ContainsFunc(parts, func(p manifest.Part) bool {
-		_, rest, ok := manifest.PartNumber(path.Base(p.Name))
-		return ok && rest == n.rest()
-	})
 }
 
 func newManifest(jobID string, names partNames, parts, quarantine []plan.Part) manifest.Manifest {
@@ -140,12 +123,5 @@ func PublishedBy(ctx context.Context, path, id string) (bool, error) {
 	if err == nil && m.Job != "" {
 		err = SyncPublished(path)
 	}
-	if err != nil {
-		return false, err
-	}
-	// Later jobs may have appended. The names of parts have the ID of the output on a disk, and an attempt of the job in a store.
-	job := id[:max(strings.LastIndexByte(id, '-'), 0)]
-	return m.WrittenBy(id) || slices.Contains(m.Commits, id) || slices.ContainsFunc(m.Parts, func(p manifest.Part) bool {
-		return strings.Contains(p.Name, "-"+id+".") || strings.Contains(p.Name, "-"+job+"_")
-	}), nil
+	return err == nil && m.HasCommit(id, &plan.Update{Commit: id}), err
 }

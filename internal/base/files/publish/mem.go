@@ -56,7 +56,7 @@ func (o *memOutput) Create(attempt string, partition int) (*partfile.Writer, err
 	if err := checkPartName(attempt, partition); err != nil {
 		return nil, err
 	}
-	f := &memFile{name: partName(attempt, partition), output: o}
+	f := &memFile{name: partfile.Name(attempt, partition), output: o}
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if _, taken := o.mu.staged[f.name]; taken || o.mu.staged == nil {

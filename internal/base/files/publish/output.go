@@ -99,8 +99,3 @@ func checkPartName(attempt string, partition int) error {
 	}
 	return nil
 }
-
-// partName returns the name of an attempt's part until it is published.
-func partName(attempt string, partition int) string {
-	return fmt.Sprintf("%s.%05d", attempt, partition)
-}

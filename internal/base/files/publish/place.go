@@ -52,7 +52,7 @@ func explainSpelling(err error) error {
 	return err
 }
 
-// stagedForm matches the end of what partName returns.
+// stagedForm matches the end of what partfile.Name returns.
 var stagedForm = regexp.MustCompile(`\.\d{5,}$`)
 
 // staged returns the path of a part. The code of a job names its parts, and may have replaced the staging directory with a symbolic link to

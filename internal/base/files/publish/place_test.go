@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"fletch/internal/base/files/localfs"
+	"fletch/internal/base/files/partfile"
 	"fletch/internal/base/plan"
 )
 
@@ -20,9 +21,9 @@ func TestOnlyStagedPartsArePublished(t *testing.T) {
 	defer func() { must(t, o.Abort()) }()
 	to := filepath.Join(t.TempDir(), "published")
 
-	part.Name = partName("attempt", 0)
+	part.Name = partfile.Name("attempt", 0)
 	must(t, os.Symlink(hidden, filepath.Join(o.staging.dir, part.Name)))
-	if err := o.writeQuarantine(to, []plan.Part{part}); err == nil {
+	if _, err := o.writeQuarantine(filepath.Dir(to), false, nil, []plan.Part{part}); err == nil {
 		t.Error("a link among the parts was followed")
 	}
 

@@ -19,39 +19,49 @@ func (o *dirOutput) ReadQuarantine(_ context.Context, w io.Writer, p plan.Part) 
 	return copyContent(w, path, p)
 }
 
-// writeQuarantine writes the parts of the quarantine into one file. The parts remain until the staging directory is
-// removed, so this may be repeated.
-func (o *dirOutput) writeQuarantine(path string, parts []plan.Part) error {
+// writeQuarantine gives the directory that becomes the output its quarantine, and returns parts that describe it. If
+// the job extends an output, that directory has a link to the earlier lines, of which a repair removes some. The staged
+// parts remain until the staging directory is removed, so this may be repeated.
+func (o *dirOutput) writeQuarantine(ready string, extends bool, r *plan.Removal, parts []plan.Part) ([]plan.Part, error) {
+	path := filepath.Join(ready, manifest.QuarantineName)
+	var earlier manifest.Remainder
 	var sources []string
+	if extends {
+		f, err := vfs.OpenRegular(path)
+		if err == nil {
+			defer f.Close()
+			sources = []string{path}
+			if earlier, err = remainderOf(f, r); err != nil {
+				return nil, err
+			}
+		} else if !localfs.IsMissing(err) {
+			return nil, err
+		}
+	}
+	if !earlier.Exists() && len(parts) == 0 {
+		if earlier.Cut {
+			return nil, vfs.Remove(path)
+		}
+		return nil, nil
+	}
 	for _, p := range parts {
 		sources = append(sources, filepath.Join(o.staging.dir, p.Name))
 	}
-	return o.writeAtomically(path, func(w io.Writer) error {
-		for _, p := range parts {
-			if err := o.ReadQuarantine(context.Background(), w, p); err != nil {
-				return err
-			}
+	var lines manifest.Tally
+	err := o.writeAtomically(path, func(w io.Writer) error {
+		err := earlier.Copy(io.MultiWriter(w, &lines))
+		for i := 0; i < len(parts) && err == nil; i++ {
+			err = o.ReadQuarantine(context.Background(), w, parts[i])
 		}
-		return nil
+		return err
 	}, sources...)
+	return append([]plan.Part{lines.Part}, parts...), err
 }
 
-// previousQuarantine returns the quarantine that a directory has, as a part in the staging directory, or nothing.
-func (o *dirOutput) previousQuarantine(dir string) ([]plan.Part, error) {
-	part := plan.Part{Name: partName("quarantine-"+localfs.RandomHex(), 0)}
-	path := filepath.Join(o.staging.dir, part.Name)
-	if err := vfs.Link(filepath.Join(dir, manifest.QuarantineName), path); err != nil {
-		if localfs.IsMissing(err) {
-			err = nil
-		}
-		return nil, err
-	}
-	f, err := vfs.OpenRegular(path)
+func remainderOf(f vfs.File, r *plan.Removal) (manifest.Remainder, error) {
+	info, err := f.Stat()
 	if err != nil {
-		return nil, err
+		return manifest.Remainder{}, err
 	}
-	defer f.Close()
-	lines := manifest.Tally{Part: part}
-	_, err = io.Copy(&lines, f)
-	return []plan.Part{lines.Part}, err
+	return manifest.RemainderOf(f, info.Size(), r)
 }

@@ -49,7 +49,7 @@ func sizesIn(dir string) manifest.Sizes {
 	}
 }
 
-// remove makes a repair's removal in the directory that becomes the output. That has the links of a snapshot, to the
+// remove removes a repair's parts from the directory that becomes the output. That has the links of a snapshot, to the
 // files of an output with the manifest m.
 func (o *dirOutput) remove(r plan.Removal, ready string, linked dirmerge.Snapshot, m manifest.Manifest) error {
 	names, err := m.Removable(r, sizesIn(ready))
@@ -60,10 +60,7 @@ func (o *dirOutput) remove(r plan.Removal, ready string, linked dirmerge.Snapsho
 	if err != nil {
 		return err
 	}
-	if err := removed.Write(o.staging.snapshotPath(removedName, ready)); err != nil {
-		return err
-	}
-	return o.removeQuarantined(r, filepath.Join(ready, manifest.QuarantineName))
+	return removed.Write(o.staging.snapshotPath(removedName, ready))
 }
 
 // unlinkParts removes parts, and the directories that they leave empty. It returns both. The caller syncs root.
@@ -94,28 +91,4 @@ func unlinkParts(root string, linked dirmerge.Snapshot, names []string) (dirmerg
 		}
 	}
 	return removed, nil
-}
-
-// removeQuarantined replaces a link to the output's quarantine by what a repair leaves of it.
-func (o *dirOutput) removeQuarantined(r plan.Removal, link string) error {
-	f, err := vfs.OpenRegular(link)
-	if localfs.IsMissing(err) {
-		return nil
-	} else if err != nil {
-		return err
-	}
-	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		return err
-	}
-	switch left, err := manifest.RemainderOf(f, info.Size(), r); {
-	case err != nil:
-		return err
-	case left.Size() == 0:
-		return vfs.Remove(link)
-	case left.Size() < info.Size():
-		return o.writeAtomically(link, left.Copy, link)
-	}
-	return nil
 }

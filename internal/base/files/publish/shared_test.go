@@ -187,7 +187,7 @@ func TestPublishInParallel(t *testing.T) {
 						if err == nil {
 							err = o.Publish(parts)
 						}
-						own := newManifest("job-1", partNames{suffix: ".txt"}, parts, nil)
+						own := newManifest("job-1", partNames{rest: ".txt"}, parts, nil)
 						if _, late := o.(*adoptedOutput).holds(own); err != nil || late != nil {
 							t.Errorf("published with %v", err)
 						}

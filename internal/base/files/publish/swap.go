@@ -208,31 +208,23 @@ func (o *dirOutput) checkSwappable(previous vfs.File, needsLocks bool) error {
 	return err
 }
 
-// extend links the files of the directory old, whose manifest is m, into the new one, except those of a repair's
-// removal. It returns the number of the first new part, and the quarantine that the job continues.
-func (o *dirOutput) extend(
-	old vfs.File, ready string, m manifest.Manifest, removal *plan.Removal,
-) (first int, quarantine []plan.Part, err error) {
+// extend links the files of the directory old, whose manifest is m, into the new one, except the parts of a repair's
+// removal. It returns the number of the first new part.
+func (o *dirOutput) extend(old vfs.File, ready string, m manifest.Manifest, removal *plan.Removal) (first int, _ error) {
 	if err := ledger.CheckCompatible(m, o.path, o.loc, sizesIn(o.path)); err != nil { // it may have changed since the job began
-		return 0, nil, err
+		return 0, err
 	}
 	if err := linkAll(old.StablePath(), ready, nil); err != nil {
-		return 0, nil, err
+		return 0, err
 	}
 	linked, err := dirmerge.TakeSnapshot(ready)
 	if err == nil {
 		err = linked.Write(o.staging.snapshotPath(linkedName, ready))
 	}
-	if err != nil {
-		return 0, nil, err
+	if err == nil && removal != nil { // after the snapshot, or the merge would take the removed parts for late files
+		err = o.remove(*removal, ready, linked, m)
 	}
-	if removal != nil { // after the snapshot, or the merge would take the removed parts for late files
-		if err := o.remove(*removal, ready, linked, m); err != nil {
-			return 0, nil, err
-		}
-	}
-	quarantine, err = o.previousQuarantine(ready)
-	return linked.NextPart(), quarantine, err
+	return linked.NextPart(), err
 }
 
 // linkSample has the permissions of the files that a trial has linked. One file stands for all with the same ones.
