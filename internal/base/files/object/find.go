@@ -34,11 +34,24 @@ func (s *store) Find(ctx context.Context, pattern string, skip func(directory st
 	return s.FindObserved(ctx, pattern, skip, func(string) {}, nil)
 }
 
-func find(ctx context.Context, c Client, n name, skip func(string) bool, drop func(provider.Object) bool) (found []provider.Object, left []string, err error) {
+// FindObserved is Find, and calls observe with the name of each object that the store lists, whether it belongs to the input or not. So at
+// least one object of each directory is observed whose parent Find has entered. After each page but the last, the directory in which
+// it ends is observed too, because Find may skip the rest of it.
+//
+// If drop is not nil, the objects of a directory or a glob for which it returns true are not held, and it is no error if there are none. It
+// may be called several times for an object. A version is the options that Resolve returns, a space, and the store's own version.
+func (s *store) FindObserved(ctx context.Context, pattern string, skip func(directory string) bool, observe func(name string),
+	drop func(provider.Object) bool,
+) (found []provider.Object, left []string, err error) {
+	n, c, err := s.locate(ctx, pattern)
+	if err != nil {
+		return nil, nil, err
+	}
 	before := versions{map[string]string{}, map[string]string{}}
 	for range maxListings {
-		l := newListing(c, n, skip)
+		l := newListing(&pager{Client: c}, n, skip)
 		l.drop = drop
+		l.observe = observe
 		if err := l.read(ctx); err != nil {
 			return nil, nil, fmt.Errorf("input %v: %w", n, err)
 		}
@@ -69,10 +82,11 @@ func find(ctx context.Context, c Client, n name, skip func(string) bool, drop fu
 
 // listing finds the objects that a name may mean. What it means is known only at the end, because a name that exists is not a glob.
 type listing struct {
-	client Client
-	name   name
-	skip   func(directory string) bool
-	drop   func(provider.Object) bool // see FindObserved; may be nil
+	client  Client
+	name    name
+	skip    func(directory string) bool
+	drop    func(provider.Object) bool // see FindObserved; may be nil
+	observe func(name string)          // likewise, but not nil
 
 	base string        // the directory in which a glob begins; it ends in a slash unless it is empty
 	glob *glob.Pattern // nil: the name is no glob, or not a valid one
@@ -133,6 +147,7 @@ func (l *listing) read(ctx context.Context) error {
 		}
 		prefix = l.directory()
 	}
+	bucket := l.name.with("").String()
 	for first := true; ; first = false {
 		page, err := l.client.List(ctx, prefix, from)
 		if err != nil {
@@ -145,6 +160,7 @@ func (l *listing) read(ctx context.Context) error {
 			return strings.HasPrefix(key, prefix) && key > after && (page.Next == "" || key <= lastKey(page.Objects))
 		}
 		for _, o := range page.Objects {
+			l.observe(bucket + o.Key)
 			l.markers.note(o)
 			l.add(o, covers)
 		}
@@ -156,6 +172,7 @@ func (l *listing) read(ctx context.Context) error {
 			continue
 		}
 		after = lastKey(page.Objects)
+		l.observe(bucket + directoryOf(after))
 		if dir := l.directory(); l.fixed() == l.name.key && !strings.HasPrefix(after, dir) {
 			if after > dir {
 				return nil

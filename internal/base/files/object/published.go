@@ -43,11 +43,14 @@ func (l *listing) noteOutput(o Object, covers func(key string) bool) {
 	}
 }
 
+// directoryOf returns a key up to its last slash.
+func directoryOf(key string) string { return key[:strings.LastIndexByte(key, '/')+1] }
+
 // outputOf returns the directory of the output that has a part. Directories such as country=DE belong to an output.
 func outputOf(part string) string {
-	dir := part[:strings.LastIndexByte(part, '/')+1]
+	dir := directoryOf(part)
 	for {
-		above := dir[:strings.LastIndexByte(strings.TrimSuffix(dir, "/"), '/')+1]
+		above := directoryOf(strings.TrimSuffix(dir, "/"))
 		if _, _, ok := where.Directory(strings.TrimSuffix(dir[len(above):], "/")); !ok {
 			return dir
 		}
@@ -148,8 +151,7 @@ func (c *visibleFiles) complete(l *listing, objects []Object) bool {
 func (l *listing) means(key string) bool {
 	one := &listing{client: l.client, name: l.name, skip: l.skip, base: l.base, glob: l.glob, suspects: suspects{}}
 	one.add(Object{Key: key}, func(string) bool { return true })
-	dir := key[:strings.LastIndexByte(key, '/')+1]
-	return len(one.below)+len(one.matches) > 0 && !l.skip(l.name.with(dir).String())
+	return len(one.below)+len(one.matches) > 0 && !l.skip(l.name.with(directoryOf(key)).String())
 }
 
 // content returns an object and its version, or nil if there is none.

@@ -12,11 +12,8 @@ import (
 // that the manifest does not name, so the manifest lists these as removed. Any process can then finish the work. The
 // reservation stays until then, and makes readers follow the manifest.
 
-// CheckRemoval is jobinput.CheckRemoval.
+// CheckRemoval implements publish.StoreOutput.
 func (o *output) CheckRemoval(ctx context.Context, r plan.Removal) error {
-	if len(r.Files) == 0 {
-		return nil
-	}
 	m, _, err := o.readManifest(ctx)
 	if err != nil {
 		return o.wrap(err)

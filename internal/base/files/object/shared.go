@@ -12,7 +12,7 @@ import (
 const maxShared = 4096
 
 // shared holds bytes that several tasks of the process need, such as those of a Parquet row group that they divide. It keeps them while a
-// task of their object runs or waits for its turn, in at most half of the memory for reading ahead.
+// task of their object runs or waits for a core, in at most half of the memory for reading ahead.
 type shared struct {
 	mu    sync.Mutex
 	tasks map[identity]int

@@ -13,10 +13,8 @@ import (
 	"fletch/internal/base/files/leases"
 	"fletch/internal/base/files/localfs"
 	"fletch/internal/base/files/manifest"
-	"fletch/internal/base/files/pathname"
 	"fletch/internal/base/files/provider"
 	"fletch/internal/base/plan"
-	"fletch/internal/base/sys/vfs"
 )
 
 // ManifestOutput is an output on a file system that the protocol of stores commits.
@@ -64,7 +62,7 @@ func newManifestOutput(jobID, path string, loc plan.Location) (ManifestOutput, e
 // PathOf returns the path of an output on a file system.
 func PathOf(loc plan.Location) (path string, ok bool) {
 	scheme := provider.SchemeOf(loc.Path)
-	if scheme != "" && scheme != "file" || strings.HasPrefix(loc.Path, pathname.MemScheme) || loc.Path == plan.Stdio {
+	if scheme != "" && scheme != "file" || isMemory(loc.Path) || loc.Path == plan.Stdio {
 		return "", false
 	}
 	path, err := localfs.Path(loc.Path)
@@ -88,19 +86,9 @@ func (o *manifestOutput) checkDirectory() error {
 func (o *manifestOutput) Reserve(shared bool) error {
 	parent := filepath.Dir(o.path)
 	synced := localfs.ExistingAbove(parent)
-	if err := o.checkDirectory(); err != nil {
+	if err := prepare(o.path, o.loc, o.checkDirectory); err != nil {
 		return err
 	}
-	if err := CheckNothingLost(context.Background(), o.path); err != nil {
-		return fmt.Errorf("output %s: %w", o.path, err)
-	}
-	if err := checkHistoryKept(o.path, o.loc); err != nil {
-		return err
-	}
-	if err := vfs.MkdirAll(parent, 0o777); err != nil {
-		return fmt.Errorf("output %s: make its parent directory: %w", o.path, err)
-	}
-	sweepStaging(o.path, true)
 	if err := o.removePublishedStagings(); err != nil {
 		return fmt.Errorf("output %s: %w", o.path, err)
 	}
@@ -131,8 +119,8 @@ func (o *manifestOutput) removePublishedStagings() error {
 	if err != nil {
 		return err
 	}
-	for _, s := range append(all, reservedPath(o.path).staging()) {
-		if s.job == "" || leases.CanExpire(s.dir) {
+	for _, s := range withReservation(o.path, all) {
+		if leases.CanExpire(s.dir) {
 			continue
 		}
 		published, err := PublishedBy(context.Background(), o.path, s.job)
@@ -148,18 +136,11 @@ func (o *manifestOutput) removePublishedStagings() error {
 
 // checkNoSwap returns a leases.ReservedError if a job without the option has begun the output.
 func (o *manifestOutput) checkNoSwap() error {
-	if s := reservedPath(o.path).staging(); s.job != "" {
-		return reservedError(o.path, s.job)
-	}
 	all, err := swappingJobs(o.path)
-	if err != nil || len(all) == 0 {
-		return err
+	if all = withReservation(o.path, all); len(all) > 0 {
+		return all[0].reservedError()
 	}
-	reserved := &leases.ReservedError{Holder: all[0].job, Output: o.path, Owner: "which has no sink.CommitByManifest"}
-	if !leases.CanExpire(all[0].dir) {
-		reserved.Remove, reserved.Pinned = all[0].dir, all[0].find(leases.KeptName) == nil
-	}
-	return fault.WithClass(fault.Permanent, reserved)
+	return err
 }
 
 // swappingJobs returns the staging directories of the jobs in one process that have begun an output without the option.
@@ -173,10 +154,7 @@ func swappingJobs(path string) ([]*staging, error) {
 
 // checkVisible returns an error if this machine does not see the directory that another one has reserved.
 func (o *manifestOutput) checkVisible() error {
-	_, err := localfs.WithTimeout(o.path, localfs.OpenTimeout, func() (any, error) {
-		_, err := readStaging(o.path)
-		return nil, err
-	}, func(any) {})
+	err := withTimeout(o.path, localfs.OpenTimeout, func() error { _, err := readStaging(o.path); return err })
 	if localfs.IsMissing(err) {
 		err = fmt.Errorf("staging directory %s %w", filepath.Join(o.path, manifest.StagingName), ErrNotVisible)
 	}

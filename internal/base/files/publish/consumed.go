@@ -35,14 +35,11 @@ func OpenConsumed(ctx context.Context, loc plan.Location) (consumed.Output, erro
 		}
 		loc.ByManifest = hasManifestLeftovers(path)
 	}
-	if o, err := storeOutput("list", loc); err != nil {
+	o, path, err := locate("list", loc)
+	if err != nil {
 		return consumed.Output{}, err
 	} else if o != nil {
 		return o.Consumed(ctx)
-	}
-	path, err := localfs.Path(loc.Path)
-	if err != nil {
-		return consumed.Output{}, err
 	}
 	for ctx.Err() == nil {
 		dir, err := vfs.OpenDir(path)

@@ -78,7 +78,7 @@ func newDirOutput(jobID string, loc plan.Location) (*dirOutput, error) {
 	}
 	o := dirOutputAt(path, loc, processStaging(path, jobID))
 	o.synced = localfs.ExistingAbove(filepath.Dir(path))
-	if err := prepare(path, loc); err != nil {
+	if err := prepare(path, loc, o.checkDirectory); err != nil {
 		return nil, err
 	}
 	if o.staging.lock, err = claimStaging(o.staging.dir); err != nil {
@@ -88,7 +88,7 @@ func newDirOutput(jobID string, loc plan.Location) (*dirOutput, error) {
 	if holder, err := reservationOf(path, jobID).holder(); err != nil {
 		return nil, errors.Join(fmt.Errorf("output %s: %w", path, err), o.Abort())
 	} else if holder != "" {
-		return nil, errors.Join(reservedError(path, holder), o.Abort())
+		return nil, errors.Join(reservationOf(path, holder).reservedError(), o.Abort())
 	}
 	if err := fillStaging(o.staging.dir, path, loc, lease.ThisProcess()); err != nil {
 		return nil, errors.Join(fmt.Errorf("output %s: %w", path, localfs.ExplainFull(err)), o.Abort())
@@ -108,16 +108,13 @@ func fillStaging(dir, path string, loc plan.Location, process string) error {
 	return recordPrevious(dir, path, loc)
 }
 
-// prepare makes the directory for the staging directory of an output. It returns an error if the output's path holds something
-// that the job may not change.
-func prepare(path string, loc plan.Location) error {
+// prepare makes the directory for the staging directory of an output. It returns an error if the output's path holds
+// something that the job may not change. check is the part of that which depends on the protocol.
+func prepare(path string, loc plan.Location, check func() error) error {
 	if err := CheckNothingLost(context.Background(), path); err != nil {
 		return fmt.Errorf("output %s: %w", path, err)
 	}
-	if err := clearManifestLeftovers(path, loc); err != nil {
-		return err
-	}
-	if err := checkPrevious(path, loc.Mode); err != nil {
+	if err := check(); err != nil {
 		return err
 	}
 	if err := checkHistoryKept(path, loc); err != nil {
@@ -128,6 +125,13 @@ func prepare(path string, loc plan.Location) error {
 	}
 	sweepStaging(path, true)
 	return nil
+}
+
+func (o *dirOutput) checkDirectory() error {
+	if err := clearManifestLeftovers(o.path, o.loc); err != nil {
+		return err
+	}
+	return checkPrevious(o.path, o.loc.Mode)
 }
 
 // stagingOf returns the directory that contains an output's staging directories, and the prefix of their names.
@@ -153,18 +157,21 @@ const sweepTimeout = 5 * time.Second
 
 // SweepOutput removes what dead jobs left for an output, such as staging directories. What it can't remove now, the next job with this output does.
 func SweepOutput(name string) {
-	if o, err := storeOutput("sweep", plan.Location{Path: name}); o != nil || err != nil {
-		if err == nil {
-			localfs.WithTimeout(name, sweepTimeout, func() (any, error) { return nil, o.Sweep() }, func(any) {}) //nolint:errcheck // see above
-		}
-		return
-	}
-	if path, err := localfs.Path(name); err == nil {
+	o, path, err := locate("sweep", plan.Location{Path: name})
+	if o != nil {
+		withTimeout(name, sweepTimeout, o.Sweep) //nolint:errcheck // see above
+	} else if err == nil {
 		sweepStaging(path, false)
 		if o, err := reservedByManifest("sweep", path); o != nil && err == nil {
 			o.Sweep() //nolint:errcheck // see above
 		}
 	}
+}
+
+// withTimeout is localfs.WithTimeout for a call without a result.
+func withTimeout(path string, within time.Duration, call func() error) error {
+	_, err := localfs.WithTimeout(path, within, func() (struct{}, error) { return struct{}{}, call() }, func(struct{}) {})
+	return err
 }
 
 // claimStaging makes a staging directory. The directory gets its name only after its lock is held. So a directory with

@@ -93,8 +93,8 @@ func (o *dirOutput) acquire() (previous vfs.File, ready string, err error) {
 func (o *dirOutput) rivals() (rivals []*staging, _ error) {
 	sweepStaging(o.path, false)
 	all, err := processStagings(o.path)
-	for _, s := range slices.Insert(all, 0, reservedPath(o.path).staging()) {
-		if s.job == "" || s.job == o.jobID || strings.HasPrefix(s.job, o.jobID+".new-") {
+	for _, s := range withReservation(o.path, all) {
+		if s.job == o.jobID || strings.HasPrefix(s.job, o.jobID+".new-") {
 			continue
 		}
 		swaps, err := s.swaps()

@@ -15,7 +15,6 @@ import (
 	"fletch/internal/base/files/dirmerge"
 	"fletch/internal/base/files/localfs"
 	"fletch/internal/base/files/manifest"
-	"fletch/internal/base/files/pathname"
 	"fletch/internal/base/files/provider"
 	"fletch/internal/base/plan"
 	"fletch/internal/base/sys/vfs"
@@ -116,7 +115,7 @@ func ReadIn(ctx context.Context, output, name string, maxBytes int64) ([]byte, e
 
 // PublishedBy reports whether the output at a path has what one sink of a job has published there, given by its OutputID.
 func PublishedBy(ctx context.Context, path, id string) (bool, error) {
-	if strings.HasPrefix(path, pathname.MemScheme) {
+	if isMemory(path) {
 		return false, nil
 	}
 	m, err := ManifestAt(ctx, path)

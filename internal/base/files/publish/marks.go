@@ -49,9 +49,7 @@ func (d *marklessDir) Marked() bool {
 	if err != nil || failed != nil {
 		return true
 	}
-	return slices.ContainsFunc(append(all, reservedPath(d.Name()).staging()), func(s *staging) bool {
-		return s.job != "" && s.mayHaveMarked(info)
-	})
+	return slices.ContainsFunc(withReservation(d.Name(), all), func(s *staging) bool { return s.mayHaveMarked(info) })
 }
 
 func (s *staging) mayHaveMarked(output fs.FileInfo) bool {

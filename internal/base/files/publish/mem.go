@@ -5,11 +5,13 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 	"sync"
 
 	"fletch/fault"
 	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/files/partfile"
+	"fletch/internal/base/files/pathname"
 	"fletch/internal/base/plan"
 )
 
@@ -18,6 +20,8 @@ var memory = struct {
 	sync.Mutex
 	outputs map[string][][]byte // the parts' contents, by path
 }{outputs: map[string][][]byte{}}
+
+func isMemory(path string) bool { return strings.HasPrefix(path, pathname.MemScheme) }
 
 // MemParts returns the parts of a published output whose path begins with mem:, and forgets them. The caller then owns
 // them.

@@ -12,7 +12,6 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/base/files/partfile"
-	"fletch/internal/base/files/pathname"
 	"fletch/internal/base/files/tempdir"
 	"fletch/internal/base/plan"
 )
@@ -44,14 +43,13 @@ func NewOutput(jobID string, loc plan.Location) (Output, error) {
 	if err := checkOutput(jobID, loc); err != nil {
 		return nil, err
 	}
-	if strings.HasPrefix(loc.Path, pathname.MemScheme) {
+	if isMemory(loc.Path) {
 		return newMemOutput(loc)
 	}
-	if o, err := storeOutput(jobID, loc); o != nil || err != nil {
-		if err == nil {
-			err = o.Reserve(false)
-		}
-		return o, err
+	if o, _, err := locate(jobID, loc); err != nil {
+		return nil, err
+	} else if o != nil {
+		return o, o.Reserve(false)
 	}
 	return newDirOutput(jobID, loc)
 }

@@ -18,17 +18,11 @@ import (
 
 // CheckRemovable returns an error unless an output has the files that a repair removes.
 func CheckRemovable(ctx context.Context, loc plan.Location, r plan.Removal) error {
-	if o, err := storeOutput("list", loc); err != nil {
+	o, dir, err := locate("list", loc)
+	if err != nil || len(r.Files) == 0 {
 		return err
 	} else if o != nil {
 		return o.CheckRemoval(ctx, r)
-	}
-	if len(r.Files) == 0 {
-		return nil
-	}
-	dir, err := localfs.Path(loc.Path)
-	if err != nil {
-		return err
 	}
 	m, err := readManifest(dir)
 	if err == nil {

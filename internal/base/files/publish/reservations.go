@@ -3,11 +3,9 @@ package publish
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"fletch/internal/base/files/leases"
 	"fletch/internal/base/files/localfs"
-	"fletch/internal/base/files/pathname"
 	"fletch/internal/base/files/tempdir"
 	"fletch/internal/base/plan"
 	"fletch/internal/base/sys/vfs"
@@ -16,24 +14,20 @@ import (
 // Reservations returns the output IDs of the reservations and staging directories that never expire, because they are
 // pinned or have no lease. Revoke removes them. Their jobs may still be running.
 func Reservations(ctx context.Context, loc plan.Location) (ids []string, err error) {
-	if strings.HasPrefix(loc.Path, pathname.MemScheme) || loc.Path == plan.Stdio {
+	if isMemory(loc.Path) || loc.Path == plan.Stdio {
 		return nil, nil
 	}
 	loc.ByManifest = false // as in Revoke
-	if o, err := storeOutput("list", loc); err != nil {
+	o, path, err := locate("list", loc)
+	if err != nil {
 		return nil, err
 	} else if o != nil {
 		return o.Reservations(ctx)
 	}
-	path, err := localfs.Path(loc.Path)
-	if err != nil {
-		return nil, err
-	}
 	if ids, err = lastingStagings(path); err != nil {
 		return nil, fmt.Errorf("output %s: look for reservations: %w", path, err)
 	}
-	o, err := reservedByManifest("list", path)
-	if o == nil {
+	if o, err = reservedByManifest("list", path); o == nil {
 		return ids, err
 	}
 	more, err := o.Reservations(ctx)

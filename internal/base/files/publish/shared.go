@@ -5,14 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"strings"
 
 	"fletch/fault"
 	"fletch/internal/base/files/leases"
 	"fletch/internal/base/files/localfs"
 	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/files/partfile"
-	"fletch/internal/base/files/pathname"
 	"fletch/internal/base/plan"
 	"fletch/internal/base/sys/durable"
 	"fletch/internal/base/sys/vfs"
@@ -25,22 +23,18 @@ import (
 // Stage begins an output of a cluster's job and reserves it against other jobs. It fails if the path holds something that the job may not change,
 // or if another job has reserved it; the error then names that job. Stage may be called again for the same job.
 func Stage(jobID string, loc plan.Location) error {
-	if o, err := sharedInStore(jobID, loc); o != nil || err != nil {
-		if err == nil {
-			err = o.Reserve(true)
-		}
-		return err
-	}
-	o, err := sharedOutput(jobID, loc)
+	store, o, err := locateShared(jobID, loc)
 	if err != nil {
 		return err
+	} else if store != nil {
+		return store.Reserve(true)
 	}
 	r := o.staging
 	synced := localfs.ExistingAbove(filepath.Dir(o.path))
-	if err := prepare(o.path, o.loc); err != nil {
+	if err := prepare(o.path, o.loc, o.checkDirectory); err != nil {
 		return err
 	}
-	if err := r.make(o.path, func(dir string) error { return fillStaging(dir, o.path, loc, "") }); err != nil {
+	if err := r.make(loc); err != nil {
 		return fmt.Errorf("output %s: %w", o.path, localfs.ExplainFull(err))
 	}
 	// The masters record commits of parts in this directory, so its name must be durable first. An earlier call may have died before its sync.
@@ -54,17 +48,14 @@ func Stage(jobID string, loc plan.Location) error {
 // JoinOutput returns an output that Stage has begun, so that an executor can create parts. A committed part is
 // durable, and so is its name. Publish returns an error, and Abort does nothing.
 func JoinOutput(jobID string, loc plan.Location) (Output, error) {
-	if o, err := sharedInStore(jobID, loc); o != nil || err != nil {
-		if onDisk, ok := o.(*manifestOutput); ok {
-			err = onDisk.checkVisible()
-		}
-		return executorOutput{o}, err
+	store, o, err := locateShared(jobID, loc)
+	if onDisk, ok := store.(*manifestOutput); ok {
+		err = onDisk.checkVisible()
 	}
-	o, err := sharedOutput(jobID, loc)
-	if err != nil {
-		return nil, err
+	if store != nil || err != nil {
+		return executorOutput{store}, err
 	}
-	if _, err := localfs.WithTimeout(o.path, localfs.OpenTimeout, func() (struct{}, error) { return struct{}{}, o.staging.check() }, func(struct{}) {}); err != nil {
+	if err := withTimeout(o.path, localfs.OpenTimeout, o.staging.check); err != nil {
 		return nil, fmt.Errorf("output %s: %w", o.path, err)
 	}
 	return &joinedOutput{o}, nil
@@ -78,12 +69,9 @@ func AdoptOutput(jobID string, loc plan.Location) (Output, error) {
 	if err != nil {
 		return nil, err
 	}
-	if o, err := sharedInStore(jobID, loc); o != nil || err != nil {
-		return o, err
-	}
-	o, err := sharedOutput(jobID, loc)
-	if err != nil {
-		return nil, err
+	store, o, err := locateShared(jobID, loc)
+	if store != nil || err != nil {
+		return store, err
 	}
 	own := processStaging(o.path, jobID)
 	if err := own.find(leases.KeptName); err == nil {
@@ -134,27 +122,26 @@ func SeesStaged(jobID, dir string, byManifest bool) bool {
 	return err == nil
 }
 
-// sharedInStore is storeOutput with a check of its arguments.
-func sharedInStore(jobID string, loc plan.Location) (StoreOutput, error) {
-	if err := checkOutput(jobID, loc); err != nil {
-		return nil, err
+// locateShared is locate for a cluster's job. It returns either an output in a store or a directory.
+func locateShared(jobID string, loc plan.Location) (StoreOutput, *dirOutput, error) {
+	if err := cmp.Or(checkOutput(jobID, loc), checkNotInMemory(loc)); err != nil {
+		return nil, nil, err
 	}
-	return storeOutput(jobID, loc)
-}
-
-// sharedOutput returns an output for which sharedInStore has returned nil.
-func sharedOutput(jobID string, loc plan.Location) (*dirOutput, error) {
-	if strings.HasPrefix(loc.Path, pathname.MemScheme) {
-		return nil, fault.Permanentf("output %s: a cluster can't keep an output in memory: give a path", loc.Path)
-	}
-	path, err := localfs.Path(loc.Path)
-	if err != nil {
-		return nil, err
+	store, path, err := locate(jobID, loc)
+	if store != nil || err != nil {
+		return store, nil, err
 	}
 	if !filepath.IsAbs(path) {
-		return nil, fault.Permanentf("output %s: a cluster needs an absolute path", path)
+		return nil, nil, fault.Permanentf("output %s: a cluster needs an absolute path", path)
 	}
-	return dirOutputAt(path, loc, reservationOf(path, jobID)), nil
+	return nil, dirOutputAt(path, loc, reservationOf(path, jobID)), nil
+}
+
+func checkNotInMemory(loc plan.Location) error {
+	if isMemory(loc.Path) {
+		return fault.Permanentf("output %s: a cluster can't keep an output in memory: give a path", loc.Path)
+	}
+	return nil
 }
 
 // joinedOutput is a shared output for attempts.
@@ -215,20 +202,13 @@ func (f durableFile) Sync() error {
 // Vacant returns an error if a cluster's job can't begin an output: because its path holds something that the job may
 // not change, or can't be shared by several processes.
 func Vacant(loc plan.Location) error {
-	if strings.HasPrefix(loc.Path, pathname.MemScheme) {
-		return fault.Permanentf("output %s: a cluster can't keep an output in memory: give a path", loc.Path)
-	}
-	if o, err := storeOutput("vacant", loc); o != nil || err != nil {
-		if err == nil {
-			err = o.Vacant()
-		}
-		return err
-	}
-	path, err := localfs.Path(loc.Path)
-	if err != nil {
-		return err
-	}
-	if hasManifestLeftovers(path) { // Stage removes them, or says whose they are
+	o, path, err := locate("vacant", loc)
+	switch {
+	case err != nil || isMemory(loc.Path):
+		return cmp.Or(err, checkNotInMemory(loc))
+	case o != nil:
+		return o.Vacant()
+	case hasManifestLeftovers(path): // Stage removes them, or says whose they are
 		return nil
 	}
 	return checkPrevious(path, loc.Mode)

@@ -1,16 +1,19 @@
 package publish
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"fletch/fault"
 	"fletch/internal/base/files/leases"
 	"fletch/internal/base/files/localfs"
 	"fletch/internal/base/files/tempdir"
+	"fletch/internal/base/plan"
 	"fletch/internal/base/sys/vfs"
 )
 
@@ -86,6 +89,26 @@ func reservationOf(path, job string) *staging {
 	return r
 }
 
+// presentReservation returns that of an output. Its job is empty if there is none, and a placeholder if this process
+// can't read it.
+func presentReservation(path string) *staging {
+	job := ""
+	if entries, err := vfs.ReadDir(reservationOf(path, "").outer); len(entries) > 0 {
+		job = entries[0].Name()
+	} else if err != nil && !localfs.IsMissing(err) {
+		job = "another user's"
+	}
+	return reservationOf(path, job)
+}
+
+// withReservation puts the output's reservation, if there is one, before other staging directories.
+func withReservation(path string, others []*staging) []*staging {
+	if r := presentReservation(path); r.job != "" {
+		return slices.Insert(others, 0, r)
+	}
+	return others
+}
+
 // holder returns the job that has the reservation, or an empty string.
 func (s *staging) holder() (string, error) {
 	entries, err := vfs.ReadDir(s.outer)
@@ -98,9 +121,8 @@ func (s *staging) holder() (string, error) {
 	return entries[0].Name(), nil
 }
 
-// make reserves the output. It may be called repeatedly, and by several processes at once. fill begins the staging directory
-// before it gets its name.
-func (s *staging) make(path string, fill func(dir string) error) error {
+// make reserves the output. It may be called repeatedly, and by several processes at once.
+func (s *staging) make(loc plan.Location) error {
 	var err error
 	for range tempdir.MaxClaims {
 		if _, there := vfs.Lstat(s.dir); there == nil {
@@ -108,7 +130,7 @@ func (s *staging) make(path string, fill func(dir string) error) error {
 		}
 		partial := s.partial + localfs.RandomHex()
 		if err = vfs.MkdirAll(filepath.Join(partial, s.job), 0o700); err == nil {
-			err = fill(filepath.Join(partial, s.job))
+			err = fillStaging(filepath.Join(partial, s.job), s.output, loc, "")
 		}
 		if err == nil {
 			err = vfs.Rename(partial, s.outer, vfs.Replace)
@@ -122,7 +144,7 @@ func (s *staging) make(path string, fill func(dir string) error) error {
 		if holder, err := s.holder(); err != nil {
 			return err
 		} else if holder != "" && holder != s.job {
-			return reservedError(path, holder)
+			return reservationOf(s.output, holder).reservedError()
 		}
 		if vfs.Rmdir(s.outer) == nil { // it was empty, and some file systems can't replace a directory
 			continue
@@ -208,11 +230,16 @@ func (s *staging) check() error {
 	return fault.OfMachine(fmt.Errorf("staging directory %s %w", s.dir, ErrNotVisible))
 }
 
-func reservedError(path, holder string) error {
-	r := reservationOf(path, holder)
-	err := &leases.ReservedError{Holder: holder, Output: path}
-	if !leases.CanExpire(r.dir) {
-		err.Remove, err.Pinned = r.outer, !localfs.IsUnseen(r.find(leases.KeptName))
+// reservedError is for a job that this one keeps out. One that runs in a single process does that only to a job that
+// commits by manifest.
+func (s *staging) reservedError() error {
+	err := &leases.ReservedError{Holder: s.job, Output: s.output}
+	if s.outer == "" {
+		err.Owner = "which has no sink.CommitByManifest"
+	}
+	if !leases.CanExpire(s.dir) {
+		err.Remove = cmp.Or(s.outer, s.dir)
+		err.Pinned = !localfs.IsUnseen(s.find(leases.KeptName))
 	}
 	return fault.WithClass(fault.Permanent, err)
 }

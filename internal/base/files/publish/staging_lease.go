@@ -57,28 +57,6 @@ func (s *staging) Evict(string) error {
 	return s.remove()
 }
 
-// reservedPath is the leases.Place of the jobs of clusters that write an output.
-type reservedPath string
-
-// staging returns the present reservation. Its job is empty if there is none, and a placeholder if this process can't read it.
-func (p reservedPath) staging() *staging {
-	job := ""
-	if entries, err := vfs.ReadDir(reservationOf(string(p), "").outer); len(entries) > 0 {
-		job = entries[0].Name()
-	} else if err != nil && !localfs.IsMissing(err) {
-		job = "another user's"
-	}
-	return reservationOf(string(p), job)
-}
-
-func (p reservedPath) Holder(ctx context.Context) (string, lease.Lease, error) {
-	return p.staging().Holder(ctx)
-}
-
-func (p reservedPath) Evict(job string) error {
-	return reservationOf(string(p), job).Evict(job)
-}
-
 // Renew implements Leased.
 func (o *dirOutput) Renew(context.Context) error {
 	if err := leases.Renew(o.staging.dir); err != nil {

@@ -2,13 +2,12 @@ package publish
 
 import (
 	"context"
-	"strings"
 
 	"fletch/fault"
 	"fletch/internal/base/files/consumed"
 	"fletch/internal/base/files/leases"
+	"fletch/internal/base/files/localfs"
 	"fletch/internal/base/files/partfile"
-	"fletch/internal/base/files/pathname"
 	"fletch/internal/base/files/provider"
 	"fletch/internal/base/plan"
 )
@@ -47,32 +46,33 @@ type StoreOutput interface {
 	IgnoresConditions(ctx context.Context) (bool, error)
 }
 
-// storeOutput returns an output in a store, or one on a file system that is committed by manifest. It returns nil for
-// all others.
-func storeOutput(jobID string, loc plan.Location) (StoreOutput, error) {
-	scheme := provider.SchemeOf(loc.Path)
+// locate returns an output in a store, or one on a file system that is committed by manifest. For all others it returns
+// nil and their path.
+func locate(jobID string, loc plan.Location) (o StoreOutput, path string, err error) {
 	if path, ok := PathOf(loc); ok && loc.ByManifest {
-		return newManifestOutput(jobID, path, loc)
+		o, err = newManifestOutput(jobID, path, loc)
+		return o, path, err
 	}
-	if scheme == "" || scheme == "file" || strings.HasPrefix(loc.Path, pathname.MemScheme) {
-		return nil, nil
+	scheme := provider.SchemeOf(loc.Path)
+	if scheme == "" || scheme == "file" || isMemory(loc.Path) {
+		path, err = localfs.Path(loc.Path)
+		return nil, path, err
 	}
 	p, err := provider.For("output", loc.Path)
-	if err != nil {
-		return nil, err
+	if s, ok := p.(Store); ok {
+		o, err = s.Output(jobID, loc)
+	} else if err == nil {
+		err = fault.Permanentf("output %s: Fletch can't write to %s: give a path, or the URL of an object store",
+			loc.Path, scheme+"://")
 	}
-	s, ok := p.(Store)
-	if !ok {
-		return nil, fault.Permanentf("output %s: Fletch can't write to %s: give a path, or the URL of an object store", loc.Path, scheme+"://")
-	}
-	return s.Output(jobID, loc)
+	return o, "", err
 }
 
 // IgnoresConditions reports whether an output is in a store that ignores the conditions of writes. The error matches
 // errors.ErrUnsupported if the store refuses them.
 func IgnoresConditions(ctx context.Context, loc plan.Location) (bool, error) {
-	o, err := storeOutput("probe", loc)
-	if o == nil || err != nil {
+	o, _, err := locate("probe", loc)
+	if o == nil {
 		return false, err
 	}
 	return o.IgnoresConditions(ctx)

@@ -1,16 +1,14 @@
 package publish
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"fletch/internal/base/files/leases"
-	"fletch/internal/base/files/localfs"
-	"fletch/internal/base/files/pathname"
 	"fletch/internal/base/plan"
 	"fletch/internal/base/sys/durable"
 )
@@ -21,18 +19,16 @@ func TakeOver(ctx context.Context, loc plan.Location) (free bool, err error) {
 	if path, ok := PathOf(loc); ok {
 		return takeOverDirectory(ctx, path, loc.ByManifest)
 	}
-	if o, err := storeOutput("takeover", loc); err != nil {
-		return false, err
-	} else if o != nil {
-		return leases.TakeOver(ctx, o)
+	o, _, err := locate("takeover", loc)
+	if o == nil {
+		return err == nil, err
 	}
-	_, err = localfs.Path(loc.Path)
-	return err == nil, err
+	return leases.TakeOver(ctx, o)
 }
 
 // takeOverDirectory is TakeOver for an output on a file system, which jobs of both protocols may hold.
 func takeOverDirectory(ctx context.Context, path string, byManifest bool) (free bool, _ error) {
-	places := []leases.Place{reservedPath(path)}
+	places := []leases.Place{presentReservation(path)}
 	if o, err := reservedByManifest("takeover", path); err != nil {
 		return false, err
 	} else if o != nil {
@@ -61,15 +57,11 @@ func takeOverDirectory(ctx context.Context, path string, byManifest bool) (free 
 // or never will.
 func Revoke(jobID string, loc plan.Location) error {
 	loc.ByManifest = false // the job may have been another version of this one, so both protocols are tried
-	if o, err := sharedInStore(jobID, loc); o != nil || err != nil || strings.HasPrefix(loc.Path, pathname.MemScheme) {
-		if o != nil && err == nil {
-			err = o.Abort()
-		}
+	o, path, err := locate(jobID, loc)
+	if err = cmp.Or(checkOutput(jobID, loc), err); err != nil || isMemory(loc.Path) {
 		return err
-	}
-	path, err := localfs.Path(loc.Path)
-	if err != nil {
-		return err
+	} else if o != nil {
+		return o.Abort()
 	}
 	if o, err := reservedByManifest(jobID, path); err != nil {
 		return err

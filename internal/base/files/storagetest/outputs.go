@@ -75,10 +75,8 @@ func commitLines(t *testing.T, w *partfile.Writer, text string) plan.Part {
 // publishTexts runs a job of a cluster.
 func publishTexts(t *testing.T, job string, loc plan.Location, texts ...string) {
 	t.Helper()
-	executor := stage(t, job, loc)
-	parts := commit(t, executor, job, texts...)
-	master := adopt(t, job, loc)
-	must(t, master.Publish(parts))
+	parts := commit(t, stage(t, job, loc), job, texts...)
+	must(t, adopt(t, job, loc).Publish(parts))
 }
 
 // read reads the files of a directory as a job does.
@@ -128,10 +126,7 @@ func testCluster(t *testing.T, path string) {
 	parts := commit(t, executor, "words-1-0", "zero\n", "one\n", "two\n")
 	loser, err := executor.Create(attempt("words-1-0", 1, 2), 1)
 	must(t, err)
-	_, err = io.WriteString(loser, "one\n")
-	must(t, err)
-	_, err = loser.Commit()
-	must(t, err)
+	commitLines(t, loser, "one\n")
 	wantNothing(t, path)
 	for range 2 {
 		master := adopt(t, "words-1-0", loc)
@@ -186,10 +181,7 @@ func testQuarantine(t *testing.T, path string) {
 			lines := strings.Repeat(fmt.Sprintln(job, task), n)
 			w, err := executor.Create(attempt(job, task, 1)+"-quarantine", task)
 			must(t, err)
-			_, err = io.WriteString(w, lines)
-			must(t, err)
-			part, err := w.Commit()
-			must(t, err)
+			part := commitLines(t, w, lines)
 			var read strings.Builder
 			if must(t, executor.ReadQuarantine(t.Context(), &read, part)); read.String() != lines {
 				t.Errorf("an attempt reads %d of the %d bytes that another has staged", read.Len(), len(lines))

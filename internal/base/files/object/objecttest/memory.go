@@ -82,6 +82,7 @@ func (m *Memory) State() string {
 	return b.String()
 }
 
+// begin counts a request. Unless that fails, it locks the bucket.
 func (m *Memory) begin(method, key string) error {
 	if m.Fail != nil {
 		if err := m.Fail(method, key); err != nil {
@@ -89,7 +90,6 @@ func (m *Memory) begin(method, key string) error {
 		}
 	}
 	m.mu.Lock()
-	defer m.mu.Unlock()
 	if m.objects == nil {
 		m.objects, m.uploads, m.made, m.requests = map[string]stored{}, map[object.Upload]map[int][]byte{}, map[string]int{}, map[string]int{}
 	}
@@ -124,7 +124,6 @@ func (m *Memory) List(_ context.Context, prefix string, from object.Cursor) (obj
 	if err := m.begin("List", prefix); err != nil {
 		return object.Page{}, err
 	}
-	m.mu.Lock()
 	defer m.mu.Unlock()
 	after := from.Token
 	if from.After != "" {
@@ -169,7 +168,6 @@ func (m *Memory) Get(_ context.Context, key, version string, offset, length int6
 	if err := m.begin("Get", key); err != nil {
 		return nil, err
 	}
-	m.mu.Lock()
 	defer m.mu.Unlock()
 	s, err := m.find(key)
 	if err == nil && version != "" && s.version != version {
@@ -187,7 +185,6 @@ func (m *Memory) Stat(_ context.Context, key string) (object.Object, error) {
 	if err := m.begin("Stat", key); err != nil {
 		return object.Object{}, err
 	}
-	m.mu.Lock()
 	defer m.mu.Unlock()
 	s, err := m.find(key)
 	return s.object(key), err
@@ -198,7 +195,6 @@ func (m *Memory) Put(_ context.Context, key string, content []byte, when object.
 	if err := m.begin("Put", key); err != nil {
 		return "", err
 	}
-	m.mu.Lock()
 	defer m.mu.Unlock()
 	s, there := m.objects[key]
 	if when.Absent && there && !m.IgnoresAbsent || when.Version != "" && s.version != when.Version && !m.IgnoresVersion {
@@ -212,7 +208,6 @@ func (m *Memory) Delete(_ context.Context, keys ...string) error {
 	if err := m.begin("Delete", keys[0]); err != nil {
 		return err
 	}
-	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, key := range keys {
 		delete(m.objects, key)
@@ -225,7 +220,6 @@ func (m *Memory) DeleteVersion(_ context.Context, key, version string) error {
 	if err := m.begin("DeleteVersion", key); err != nil {
 		return err
 	}
-	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.objects[key].version == version {
 		delete(m.objects, key)
@@ -238,7 +232,6 @@ func (m *Memory) Begin(_ context.Context, key string) (string, error) {
 	if err := m.begin("Begin", key); err != nil {
 		return "", err
 	}
-	m.mu.Lock()
 	defer m.mu.Unlock()
 	id := m.next(key)
 	m.uploads[object.Upload{Key: key, ID: id}] = map[int][]byte{}
@@ -250,7 +243,6 @@ func (m *Memory) Upload(_ context.Context, key, upload string, number int, conte
 	if err := m.begin("Upload", key); err != nil {
 		return "", err
 	}
-	m.mu.Lock()
 	defer m.mu.Unlock()
 	chunks, ok := m.uploads[object.Upload{Key: key, ID: upload}]
 	if !ok {
@@ -265,7 +257,6 @@ func (m *Memory) Complete(_ context.Context, key, upload string, tags []string) 
 	if err := m.begin("Complete", key); err != nil {
 		return err
 	}
-	m.mu.Lock()
 	defer m.mu.Unlock()
 	id := object.Upload{Key: key, ID: upload}
 	chunks, ok := m.uploads[id]
@@ -293,7 +284,6 @@ func (m *Memory) Abandon(_ context.Context, key, upload string) error {
 	if err := m.begin("Abandon", key); err != nil {
 		return err
 	}
-	m.mu.Lock()
 	defer m.mu.Unlock()
 	delete(m.uploads, object.Upload{Key: key, ID: upload})
 	return nil
@@ -304,7 +294,6 @@ func (m *Memory) Unfinished(_ context.Context, prefix string) ([]object.Upload, 
 	if err := m.begin("Unfinished", prefix); err != nil {
 		return nil, err
 	}
-	m.mu.Lock()
 	defer m.mu.Unlock()
 	var found []object.Upload
 	for u := range m.uploads {

@@ -58,10 +58,10 @@ func (c *counting) RoundTrip(r *http.Request) (*http.Response, error) {
 		r = r.WithContext(r.Context()) // a copy
 		r.Body = &requestBody{r.Body, t.request}
 	}
-	turn := h.throttle.enter(r.Context())
+	permit := h.throttle.enter(r.Context())
 	t.request.Wait()
-	response, err := h.hedges.roundTrip(r, send, !turn.limited)
-	h.throttle.leave(turn, response)
+	response, err := h.hedges.roundTrip(r, send, !permit.limited)
+	h.throttle.leave(permit, response)
 	if err != nil {
 		t.fail(answerOf(err))
 		if _, ok := errors.AsType[tls.RecordHeaderError](err); h.answered.Load() || ok { // http.Client explains the second one

@@ -13,7 +13,7 @@ const (
 	minInFlight = 8
 	// successesPerStep is how many responses raise the limit by one, which makes about 6% for each round trip.
 	successesPerStep = 16
-	// maxQueued is how long a request waits for its turn. Then it is sent anyway, so that a store that has gone silent fails it in time.
+	// maxQueued is how long a request waits for admission. Then it is sent anyway, so that a store that has gone silent fails it in time.
 	maxQueued = 20 * time.Second
 	// limitLifetime is how long a limit lasts after it was halved. One that was set in a quiet moment says little about a later burst.
 	limitLifetime = 10 * time.Second
@@ -28,17 +28,17 @@ type throttle struct {
 	successes int
 	halvings  int
 	halved    time.Time
-	queue     []chan struct{} // admitLocked closes each when it is its turn
+	queue     []chan struct{} // admitLocked closes each when its request may be sent
 }
 
-// turn is the state of a throttle when it let a request pass.
-type turn struct {
+// permit is the state of a throttle when it let a request pass.
+type permit struct {
 	halvings int
 	limited  bool // it is near its limit, so the request must not be hedged
 }
 
 // enter waits until a request may be sent, or until its context ends. The caller must call leave in either case.
-func (t *throttle) enter(ctx context.Context) turn {
+func (t *throttle) enter(ctx context.Context) permit {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.limit > 0 && time.Since(t.halved) > limitLifetime {
@@ -47,7 +47,7 @@ func (t *throttle) enter(ctx context.Context) turn {
 	}
 	if t.limit == 0 || t.inFlight < t.limit {
 		t.inFlight++
-		return turn{t.halvings, t.limit > 0 && 2*t.inFlight > t.limit}
+		return permit{t.halvings, t.limit > 0 && 2*t.inFlight > t.limit}
 	}
 	ready := make(chan struct{})
 	t.queue = append(t.queue, ready)
@@ -62,11 +62,11 @@ func (t *throttle) enter(ctx context.Context) turn {
 		t.queue = slices.Delete(t.queue, i, i+1)
 		t.inFlight++
 	}
-	return turn{t.halvings, true}
+	return permit{t.halvings, true}
 }
 
 // leave ends a request. Its response is nil if there is none.
-func (t *throttle) leave(began turn, response *http.Response) {
+func (t *throttle) leave(began permit, response *http.Response) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch {
