@@ -211,12 +211,12 @@ var table = []file{
 		{"fsync of an output before it appears", `return «durable.SyncDir(ready)»`, "nil", "TestOutputIsSyncedStepByStep"},
 		{"fsync of an output's name", `if err := «localfs.SyncUp(filepath.Dir(o.path), o.synced)»; err != nil {`, "nil", "TestOutputIsSyncedStepByStep"},
 		{"readers that still list what was replaced", `err == nil && «len(swaps) > 0» {`, "false", "TestReaderFinishesItsList"},
-		{"another job's output", `return «bytes.Equal(m.Encode(), own.Encode())», err`, "true", "TestOutput/directory_lets_one_of_two_jobs_win"},
+		{"another job's output", `|| «!o.isComplete()» {`, "false", "TestOutput/directory_lets_one_of_two_jobs_win"},
 		{"an output that a cluster's job has reserved", `} else if «holder != ""» {`, "false", "TestStageReserves"},
 	}},
 	{"internal/base/files/publish/swap.go", []safeguard{
 		{"another output than when the job began", `if err == nil && «is != string(was)» {`, "false", "TestReplacesWhatWasThere/another_output"},
-		{"parts that another process has added", `o.loc.Mode == plan.Append && «o.isIn(m)» {`, "false", "TestAppendAfterAnotherMaster"},
+		{"parts that another process has added", `err != nil || «o.isIn(m)» {`, "false", "TestAppendAfterAnotherMaster"},
 		{"parts of another format", `if err = «checkCompatible(path, loc)»; err == nil {`, "nil", "TestAppendOtherParts"},
 		{"a file system that can't exchange directories", `err = «probeSwap(staging, path, loc.Mode)»`, "nil", "TestSwapOnSimpleFileSystem"},
 	}},
@@ -288,7 +288,7 @@ var table = []file{
 		{"a cached lookup", `«c.refresh(filepath.Dir(c.path(key)))»`, "error(nil)", "TestCachedAbsence"},
 	}},
 	{"internal/base/files/object/parts.go", []safeguard{
-		{"a damaged part", `«o.checkSum(p.Name, p, crc32.Checksum(c.Content, castagnoli))»`, "nil", "TestWrongParts"},
+		{"a damaged part", `«o.checkSum(p.Name, p, crc32.Checksum(c.Content, localfs.Castagnoli))»`, "nil", "TestWrongParts"},
 		{"a part of another length", `if «c.Bytes != p.Bytes» {`, "false", "TestWrongParts"},
 	}},
 	{"internal/base/files/publish/staging.go", []safeguard{

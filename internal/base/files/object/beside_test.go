@@ -113,6 +113,7 @@ func TestWrongParts(t *testing.T) {
 		t.Fatal(err)
 	}
 	faulttest.Want(t, o.Publish(nil), fault.Permanent, "no parts")
+	faulttest.Want(t, o.Publish([]plan.Part{parts[0], parts[0]}), fault.Permanent, "named twice")
 	longer := parts[0]
 	longer.Bytes++
 	faulttest.Want(t, o.Publish([]plan.Part{longer}), fault.Permanent, "has 3 bytes, but 4 were committed")

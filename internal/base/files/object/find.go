@@ -34,13 +34,15 @@ func (s *store) Find(ctx context.Context, pattern string, skip func(directory st
 	return s.FindObserved(ctx, pattern, skip, func(string) {}, nil)
 }
 
-// FindObserved is Find, and calls observe with the name of each object that the store lists, whether it belongs to the input or not. So at
-// least one object of each directory is observed whose parent Find has entered. After each page but the last, the directory in which
-// it ends is observed too, because Find may skip the rest of it.
+// FindObserved is Find, and calls observe with the name of each object that the store lists, whether it belongs to the
+// input or not. So at least one object of each directory is observed whose parent Find has entered. After each page but
+// the last, the directory in which it ends is observed too, because Find may skip the rest of it.
 //
-// If drop is not nil, the objects of a directory or a glob for which it returns true are not held, and it is no error if there are none. It
-// may be called several times for an object. A version is the options that Resolve returns, a space, and the store's own version.
-func (s *store) FindObserved(ctx context.Context, pattern string, skip func(directory string) bool, observe func(name string),
+// If drop is not nil, the objects of a directory or a glob for which it returns true are not held, and it is no error
+// if there are none. It may be called several times for an object. A version is the options that Resolve returns, a
+// space, and the store's own version.
+func (s *store) FindObserved(
+	ctx context.Context, pattern string, skip func(directory string) bool, observe func(name string),
 	drop func(provider.Object) bool,
 ) (found []provider.Object, left []string, err error) {
 	n, c, err := s.locate(ctx, pattern)

@@ -40,8 +40,8 @@ const Parallel = 256
 
 // Publish implements publish.Output.
 func (o *output) Publish(parts []plan.Part, quarantine ...plan.Part) error {
-	if len(parts) == 0 && o.loc.Consumes == "" && o.loc.Update == nil {
-		return fault.Permanentf("publish output %s: it has no parts: an empty result has one empty part", o.name)
+	if err := publish.CheckParts(parts, quarantine, o.loc); err != nil {
+		return o.wrap(err)
 	}
 	ctx := context.Background()
 	unguarded, _ := o.IgnoresConditions(ctx) //nolint:errcheck // the commit meets the same problem, and knows what it means

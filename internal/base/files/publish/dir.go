@@ -1,7 +1,6 @@
 package publish
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -229,18 +228,10 @@ func (o *dirOutput) Create(attempt string, partition int) (*partfile.Writer, err
 }
 
 func (o *dirOutput) Publish(parts []plan.Part, quarantine ...plan.Part) error {
-	if err := checkParts(parts, quarantine, o.loc.Consumes != "" || o.loc.Update != nil); err != nil {
+	if err := CheckParts(parts, quarantine, o.loc); err != nil {
 		return err
 	}
-	names := o.names()
-	var err error
-	parts, names.directories, err = o.expandLists(parts)
-	if err == nil {
-		err = o.ensureVisible(names, parts, quarantine)
-	} else if localfs.IsMissing(err) && o.isComplete() { // lists are removed with the staging directory
-		err = nil
-	}
-	if err != nil {
+	if err := o.ensureVisible(parts, quarantine); err != nil {
 		return o.explain(err)
 	}
 	if err := o.syncName(); err != nil {
@@ -289,15 +280,19 @@ func (o *dirOutput) explain(err error) error {
 
 // ensureVisible makes the output visible, unless this was already done. An error of makeVisible may only mean that a faster publisher has
 // renamed publish/ or removed the staging directory, so the manifest is read again after it (invariant 4).
-func (o *dirOutput) ensureVisible(names partNames, parts, quarantine []plan.Part) error {
-	m := newManifest(o.jobID, names, parts, quarantine)
-	there, err := o.holds(m)
-	if err == nil && !there {
-		if err = o.makeVisible(names, parts, quarantine); err == nil || errors.Is(err, ErrPublished) || !o.isPublished(m) {
+func (o *dirOutput) ensureVisible(parts, quarantine []plan.Part) error {
+	m, err := readManifest(o.path)
+	if err != nil {
+		return o.wrap(err)
+	}
+	if !o.isIn(m) {
+		names := o.names()
+		if parts, names.directories, err = o.expandLists(parts); err == nil {
+			err = o.makeVisible(names, parts, quarantine)
+		}
+		if err == nil || errors.Is(err, ErrPublished) || !o.isComplete() {
 			return err
 		}
-	} else if err != nil {
-		return o.wrap(err)
 	}
 	return o.wrap(o.resumeAppend())
 }
@@ -315,24 +310,6 @@ func (o *dirOutput) names() partNames {
 		return partNames{rest: o.loc.Suffix}
 	}
 	return partNames{rest: "-" + o.jobID + o.loc.Suffix}
-}
-
-// holds reports whether the output exists and was made from the same parts for the same job. An output that was appended is there as
-// soon as one of its parts is.
-func (o *dirOutput) holds(own manifest.Manifest) (bool, error) {
-	m, err := readManifest(o.path)
-	if o.loc.Mode == plan.Append || m.Has(o.loc.Update) {
-		return o.isIn(m), err
-	}
-	own.State, own.Consumed = m.State, m.Consumed
-	own.Members = m.Members // they are optional, so they don't identify the commit
-	return bytes.Equal(m.Encode(), own.Encode()), err
-}
-
-// isPublished reports whether another process has published the same parts in the meantime.
-func (o *dirOutput) isPublished(own manifest.Manifest) bool {
-	there, err := o.holds(own)
-	return there && err == nil
 }
 
 // makeVisible assembles the output and gives it its name.

@@ -153,7 +153,7 @@ func TestStalePublisherOfNothing(t *testing.T) {
 		must(t, errors.Join(err, stale.Abort()))
 		publishText(t, "job-2", loc, "later")
 		must(t, Stage("job-1", loc))
-		if stale.ensureVisible(stale.names(), parts, nil) == nil {
+		if stale.makeVisible(stale.names(), parts, nil) == nil {
 			t.Error("the aborted job is published")
 		}
 		wantParts(t, kinds[0], loc.Path, "later")

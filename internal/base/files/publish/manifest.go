@@ -64,9 +64,10 @@ func readManifest(dir string) (m manifest.Manifest, err error) {
 	return manifest.Parse(text), err
 }
 
-// checkParts refuses parts that can't be published. A job that consumes files may have none, because it only adopts them.
-func checkParts(parts, quarantine []plan.Part, consumes bool) error {
-	if len(parts) == 0 && !consumes {
+// CheckParts refuses parts that can't be published. A job that consumes files may have none, because it only adopts
+// them.
+func CheckParts(parts, quarantine []plan.Part, loc plan.Location) error {
+	if len(parts) == 0 && loc.Consumes == "" && loc.Update == nil {
 		return fault.Permanentf("the output has no parts: an empty result has one empty part")
 	}
 	seen := make(map[string]bool, len(parts))

@@ -82,7 +82,7 @@ func (o *memOutput) ReadQuarantine(_ context.Context, w io.Writer, p plan.Part) 
 }
 
 func (o *memOutput) Publish(parts []plan.Part, _ ...plan.Part) error {
-	if err := checkParts(parts, nil, false); err != nil {
+	if err := CheckParts(parts, nil, plan.Location{}); err != nil {
 		return err
 	}
 	o.mu.Lock()

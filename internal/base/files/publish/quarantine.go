@@ -22,7 +22,9 @@ func (o *dirOutput) ReadQuarantine(_ context.Context, w io.Writer, p plan.Part) 
 // writeQuarantine gives the directory that becomes the output its quarantine, and returns parts that describe it. If
 // the job extends an output, that directory has a link to the earlier lines, of which a repair removes some. The staged
 // parts remain until the staging directory is removed, so this may be repeated.
-func (o *dirOutput) writeQuarantine(ready string, extends bool, r *plan.Removal, parts []plan.Part) ([]plan.Part, error) {
+func (o *dirOutput) writeQuarantine(
+	ready string, extends bool, r *plan.Removal, parts []plan.Part,
+) ([]plan.Part, error) {
 	path := filepath.Join(ready, manifest.QuarantineName)
 	var earlier manifest.Remainder
 	var sources []string

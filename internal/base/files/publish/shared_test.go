@@ -187,8 +187,7 @@ func TestPublishInParallel(t *testing.T) {
 						if err == nil {
 							err = o.Publish(parts)
 						}
-						own := newManifest("job-1", partNames{rest: ".txt"}, parts, nil)
-						if _, late := o.(*adoptedOutput).holds(own); err != nil || late != nil {
+						if err != nil || !o.(*adoptedOutput).isComplete() {
 							t.Errorf("published with %v", err)
 						}
 					})

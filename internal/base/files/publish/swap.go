@@ -34,7 +34,7 @@ import (
 //     So a stale publisher can't bring the old directory back.
 //  2. A publisher has sole access to the old directory from its checks until the exchange. So what it replaces or extends is what it
 //     has checked: see lock.go.
-//  3. With that access, an append first looks for its own parts in the manifest. So a repeated commit adds nothing.
+//  3. With that access, it first looks for its own commit in the manifest. So a repeated commit adds nothing.
 //  4. An append also locks the new directory before the exchange, and holds that lock until it has merged what other
 //     programs have changed in the old directory meanwhile.
 //
@@ -153,7 +153,7 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 	}
 	defer previous.Close()
 	m, err := readManifest(previous.StablePath())
-	if err != nil || o.loc.Mode == plan.Append && o.isIn(m) {
+	if err != nil || o.isIn(m) {
 		return cmp.Or(err, errFaster)
 	}
 	if err := o.fill(ready, previous, m, names, parts, quarantine); err != nil {

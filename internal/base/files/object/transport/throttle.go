@@ -13,7 +13,8 @@ const (
 	minInFlight = 8
 	// successesPerStep is how many responses raise the limit by one, which makes about 6% for each round trip.
 	successesPerStep = 16
-	// maxQueued is how long a request waits for admission. Then it is sent anyway, so that a store that has gone silent fails it in time.
+	// maxQueued is how long a request waits for admission. Then it is sent anyway, so that a store that has gone silent
+	// fails it in time.
 	maxQueued = 20 * time.Second
 	// limitLifetime is how long a limit lasts after it was halved. One that was set in a quiet moment says little about a later burst.
 	limitLifetime = 10 * time.Second
