@@ -170,7 +170,7 @@ func (c command) write(lines engine.Dataset[string], output string) {
 		delta.Write(engine.Map(lines, rowOf), out, delta.Create())
 	case output == "partitions":
 		delta.Write(engine.Map(lines, rowOf), out, delta.Create(), sink.By("initial"), delta.ReplacePartitions())
-	case strings.HasPrefix(output, "created"):
+	case strings.Contains(output, "created"):
 		textio.Write(lines, out)
 	case output == "rowwise":
 		textio.WriteWith(lines, out, sink.Append(), sink.FileRows(1))

@@ -17,7 +17,7 @@ import (
 
 // examine gathers the evidence about the files. A run that takes only a step of a backlog opens only the files of that
 // step, unless some of these may not be new, or the user answers a stop. A job that is new to an output opens all,
-// because it is only then compared with the contents that other jobs have consumed.
+// because it can only then take over the position of its former name.
 func (t *trackedFiles) examine(ctx context.Context) error {
 	limit := t.scope.Limit
 	isRestored := slices.ContainsFunc(t.Outputs, func(o newfiles.Output) bool { return len(o.Restored) > 0 })

@@ -31,12 +31,11 @@ func (l *Listing) checkOwnOutputs(ctx context.Context, splits map[int][]plan.Spl
 	return nil
 }
 
-// checkNotListed is checkOwnOutputs for one output and one source. A plain job that creates or replaces a directory
-// can't read that: it finds that the output exists, or checkReplaced stops it. But it may read what it has written
-// under another name.
+// checkNotListed is checkOwnOutputs for one output and one source. A plain job that creates a directory can't read
+// that, because the same command then finds that it exists. But it may read what it has written under another name.
 func (l *Listing) checkNotListed(ctx context.Context, sink *plan.Node, source *plan.Input, splits []plan.Split) error {
 	recurs := l.graph.OnlyNew() || l.graph.Run != nil && l.graph.Run.ID != ""
-	runsAgain := recurs || sink.Sink.Mode == plan.Append || sink.WritesTable()
+	runsAgain := recurs || sink.Sink.Mode != plan.Create || sink.WritesTable()
 	overlap, pattern := overlapOf(sink, source, splits)
 	switch {
 	case runsAgain && (overlap == pathname.Contains || overlap == pathname.Names && source.OnlyNew):

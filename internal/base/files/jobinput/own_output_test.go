@@ -42,7 +42,7 @@ func TestOutputInTheInput(t *testing.T) {
 
 		// A job that creates a directory.
 		{pattern: "in", output: at("in/out")},
-		{pattern: "in", output: replacing("in/out")},
+		{pattern: "in", output: replacing("in/out"), stops: true},
 		{pattern: "in", output: at("in/june"), run: "june", stops: true},
 		{pattern: "in", output: at("in/june"), onlyNew: true, stops: true},
 
