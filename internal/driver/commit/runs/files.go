@@ -77,7 +77,7 @@ func sourceKey(n *plan.Node) string {
 	}
 	text := append(fmt.Append(nil, n.Source.OnlyNew), n.Source.Table...)
 	for _, pattern := range n.Source.Patterns {
-		text = fmt.Appendf(text, " %q", absolute(pattern))
+		text = fmt.Appendf(text, " %q", cleaned(absolute(pattern)))
 	}
 	for _, c := range n.Source.Where {
 		text = fmt.Appendf(text, " %x", c.Encode())

@@ -32,12 +32,15 @@ func pathKey(sink *plan.Node) string {
 	return hashPath(sink.Sink.Path)
 }
 
-func hashPath(name string) string {
+func hashPath(name string) string { return hash(fileref.WithoutSingleWriter(cleaned(name))) }
+
+// cleaned returns the same for the spellings of an absolute path or a URL.
+func cleaned(name string) string {
 	dir, options := plan.SplitOptions(name)
 	if path.IsAbs(dir) {
 		dir = path.Clean(dir)
 	}
-	return hash(fileref.WithoutSingleWriter(strings.TrimRight(dir, "/") + options))
+	return strings.TrimRight(dir, "/") + options
 }
 
 // OutputKey returns what ledger.Run.Outputs has for a sink. Unlike Key, it tells a file: URL from its path.

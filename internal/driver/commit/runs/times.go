@@ -21,8 +21,9 @@ type runTimes struct {
 }
 
 type runTime struct {
-	Run       string `json:"run"`       // a hash of its name and its flags, which other spellings of its command share
-	Submitted int64  `json:"submitted"` // as in plan.Graph
+	Run       string `json:"run"`             // a hash of its name and its arguments
+	Flags     string `json:"flags,omitempty"` // likewise of its flags, which other spellings of its command share
+	Submitted int64  `json:"submitted"`       // as in plan.Graph
 }
 
 const (
@@ -73,9 +74,12 @@ func firstTime(ctx context.Context, g *plan.Graph, readOnly bool) (int64, error)
 		return 0, fmt.Errorf("%w in %s: give them up with fletch runs abandon, without --id, and repeat no earlier "+
 			"run: %w", errTimesDamaged, folder, err)
 	}
-	own := runTime{Run: hash(fmt.Sprintf("%s/%x", g.Run.ID, g.Flags.Digest())), Submitted: g.Submitted}
-	byArguments := hash(g.Run.ID + "/" + g.Args) // as earlier releases have stored it
-	isOwn := func(r runTime) bool { return r.Run == own.Run || r.Run == byArguments }
+	own := runTime{
+		Run:       hash(g.Run.ID + "/" + g.Args),
+		Flags:     hash(fmt.Sprintf("%s/%x", g.Run.ID, g.Flags.Digest())),
+		Submitted: g.Submitted,
+	}
+	isOwn := func(r runTime) bool { return r.Run == own.Run || r.Flags == own.Flags }
 	switch i := slices.IndexFunc(times.Runs, isOwn); {
 	case i < 0:
 		times.Runs = append(times.Runs, own)
