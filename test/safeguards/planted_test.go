@@ -39,7 +39,7 @@ var planted = []file{
 		{"a changed file is read again", `case «e.Changed»:`, "false", simulator},
 		{"consumed parts of a compaction are read again", `case «e.Mixed»:`, "false", simulator},
 		{"a copy is read", `case !f.MayRepeat && «e.Repeats != ""»:`, "false", simulator},
-		{"a load is repeated", `case «e.Load != nil» &&`, "false", simulator},
+		{"a load is repeated", `case «e.Load != nil»:`, "false", simulator},
 		{"two equal new files are read", `case «f.Repeats != ""»:`, "false", simulator},
 	}},
 	{"internal/driver/commit/decide/repair.go", []safeguard{
@@ -84,7 +84,7 @@ var planted = []file{
 	}},
 	{"internal/base/files/ledger/commit.go", []safeguard{
 		{"a stalled run acts on an outdated decision", `if «rival != nil» {`, "false", simulator},
-		{"a late retry replaces newer partitions", `if «p == nil» ||`, "true", simulator},
+		{"a late retry replaces newer partitions", `if «c.proposal == nil» {`, "true", simulator},
 	}},
 	{"internal/driver/commit/runs/try.go", []safeguard{
 		{"a dead holder is waited for", `|| «slices.Contains(dead, h.Job)» {`, "false", simulator},

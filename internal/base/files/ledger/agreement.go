@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"fletch/internal/base/files/consumed"
 	"fletch/internal/base/plan"
 )
 
@@ -38,7 +39,7 @@ func (l *Ledger) Lacks(ctx context.Context, r Run, key string, other *Ledger) ([
 	first := slices.IndexFunc(present, func(e *Entry) bool { return e.Job == r.Job })
 	for i, e := range slices.Backward(present) {
 		hasFormerName := i < first && e.Tracked && theirs.SharesPosition(e, r.Job)
-		if e.Job != r.Job && !hasFormerName {
+		if e.Job != r.Job && !hasFormerName && !e.IsUntracked() {
 			continue
 		}
 		if same := c.same(e); same != nil && same.Agreed && e.Agreed && same.Submitted == e.Submitted {
@@ -96,10 +97,14 @@ func (c *comparison) lacks(e *Entry) (bool, error) {
 	switch {
 	case max(e.Submitted, e.Repaired) < c.replaced:
 		return false, nil
+	case same != nil && same.Submitted != e.Submitted && same.Repaired == e.Repaired && same.Tracked:
+		return c.lacksInput(e) // separate commands have used the name
 	case same != nil:
 		return same.Repaired < e.Repaired, nil
 	case isSkipped, e.Repair == plan.Rebuild && e.Job == c.run.Job && c.oldest < e.Submitted:
 		return true, nil
+	case e.IsUntracked() && (e.Name == "" || e.Job != c.run.Job):
+		return c.lacksAdopted(e)
 	case e.Kind == Full:
 		return c.isOwed(e) && !c.ledger.Manifest.HasLabel(e.Label()), nil
 	}
@@ -121,7 +126,7 @@ func (c *comparison) addKeys(r Run) {
 	}
 }
 
-// lacksInput reports whether no run has given the output what an incremental one has read.
+// lacksInput reports whether no run has given the output what a tracked one has read.
 func (c *comparison) lacksInput(e *Entry) (bool, error) {
 	isBehind := func(a plan.Advance) bool {
 		return a.From != a.To && c.ledger.Manifest.Positions[a.Source] != c.other.Manifest.Positions[a.Source]
@@ -134,8 +139,29 @@ func (c *comparison) lacksInput(e *Entry) (bool, error) {
 		return false, err
 	}
 	read := slices.DeleteFunc(slices.Clone(e.Inputs), func(in Input) bool { return in.Use != Consumed || in.Size == 0 })
-	has, err := p.Has(read)
-	return slices.Contains(has, false), err
+	answers, err := find(p.Index, read, Input.Entry)
+	lacksVersion := func(a consumed.Query) bool { return !a.Same && (!a.Found() || a.Salt() != e.Salt()) }
+	return slices.ContainsFunc(answers, lacksVersion), err
+}
+
+// lacksAdopted reports whether the job has adopted files of a load only in the other output.
+func (c *comparison) lacksAdopted(load *Entry) (bool, error) {
+	var has [2][]bool
+	for i, l := range []*Ledger{c.ledger, c.other} {
+		p, err := l.Position(c.run, l.equivalence(c.run, c.run.Job))
+		if err == nil {
+			has[i], err = p.Has(load.Inputs)
+		}
+		if err != nil {
+			return false, err
+		}
+	}
+	for i, in := range load.Inputs {
+		if in.Size > 0 && has[1][i] && !has[0][i] {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // latest returns the time of the job's latest run in the output.

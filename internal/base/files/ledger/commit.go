@@ -18,6 +18,8 @@ type Proposal struct {
 	Entry
 	// Seen is the number of the latest entry when the try decided what to do, or Unseen.
 	Seen int64 `json:"seen"`
+	// Restores is that of its view.
+	Restores int64 `json:"restores,omitempty"`
 	// Retry says that the run's first try was before that.
 	Retry bool `json:"retry,omitempty"`
 	// Upserts says that its rows overwrite those with the same keys.
@@ -130,6 +132,10 @@ func (l *Ledger) admit(ctx context.Context, p *Proposal, keepsPositions bool) er
 	if p.Seen == Unseen && !p.Replaces {
 		return nil
 	}
+	if p.Tracked && p.missesRestore(l.head.Number, l.head.restores()) {
+		return fault.Permanentf("%w: it was restored since this job began, which has published nothing: run it again",
+			manifest.ErrConflict)
+	}
 	var rival *Entry
 	err := l.eachUnseen(ctx, p, func(e *Entry) {
 		erases := p.Replaces && keepsPositions && e.Kind == Incremental && e.Rows > 0
@@ -144,21 +150,28 @@ func (l *Ledger) admit(ctx context.Context, p *Proposal, keepsPositions bool) er
 	return err
 }
 
+// missesRestore reports whether an output has gone back since the try looked at it. The commit would hide that.
+func (p *Proposal) missesRestore(number, restores int64) bool {
+	return p.Seen > number || p.Tracked && p.Restores != restores
+}
+
 // eachUnseen visits the entries that a try has not seen. If it has not looked, these are the ones of the jobs that have
-// begun since its first try. An entry from the future only shows that some clock is wrong.
+// begun since. An entry from the future only shows that some clock is wrong.
 func (l *Ledger) eachUnseen(ctx context.Context, p *Proposal, visit func(*Entry)) error {
+	if p.Seen == Unseen && (p.Retry || l.head.Began <= p.Submitted) {
+		return nil
+	}
+	now := time.Now().UnixNano()
 	return l.each(ctx, p.Seen, func(e *Entry) bool {
-		isLater := p.Submitted < e.Submitted && e.Submitted <= time.Now().UnixNano() && !p.Retry
-		if p.Seen == Unseen && !isLater {
-			return false
+		if p.Seen != Unseen || p.Submitted < e.Submitted && e.Submitted <= now {
+			visit(e)
 		}
-		visit(e)
 		return true
 	})
 }
 
 func (p *Proposal) overwritesLater(e *Entry) bool {
-	return e.Job == p.Job && e.Submitted > p.Submitted && (p.Replaces && e.Replaces || p.Upserts)
+	return e.Submitted > p.Submitted && (p.Replaces && e.Replaces || p.Upserts && e.Job == p.Job)
 }
 
 func (p *Proposal) conflictsWith(e *Entry) bool {
@@ -198,22 +211,24 @@ func (c *Commit) noteIndex() {
 
 // Overtaken returns the partitions that later runs of the job have replaced.
 func (c *Commit) Overtaken(ctx context.Context) (map[string]bool, error) {
-	p := c.proposal
-	if p == nil || p.Seen == Unseen || c.ledger.head.Jobs[p.Job].Submitted <= p.Submitted {
+	if c.proposal == nil {
 		return nil, nil
 	}
-	partitions, after := map[string]bool{}, p.Seen
-	if p.Retry || p.Repair != "" {
-		after = 0
+	p, partitions := *c.proposal, map[string]bool{}
+	switch {
+	case p.Seen == Unseen:
+	case c.ledger.head.Jobs[p.Job].Submitted <= p.Submitted:
+		return nil, nil
+	case p.Retry || p.Repair != "": // it has seen entries that its first try has not
+		p.Seen = 0
 	}
-	err := c.ledger.each(ctx, after, func(e *Entry) bool {
+	err := c.ledger.eachUnseen(ctx, &p, func(e *Entry) {
 		isRedone := p.Repair != "" && e.ID() == p.ID() // a run that was repeated after a restore has a later time
 		for _, f := range e.Files {
 			if e.Job == p.Job && e.Submitted > p.Submitted && f.Replaces != "" && !isRedone {
 				partitions[f.Replaces] = true
 			}
 		}
-		return true
 	})
 	if c.Run.Removal != nil { // the run has these, whatever the clocks say
 		for _, f := range c.Run.Removal.Files {
@@ -289,6 +304,7 @@ func (l *Ledger) add(e Entry, accepts []consumed.Salt) {
 	h := &l.head
 	h.Number++
 	e.Number = h.Number
+	h.Began = max(h.Began, e.Submitted)
 	j := h.Jobs[e.Job]
 	if e.Agreed {
 		j.Restored = 0

@@ -131,23 +131,22 @@ func (p *Position) Compare(ctx context.Context, files []Input, evidence []Eviden
 	return nil
 }
 
-// matchRivalContents compares the files of a new job with those of the others. If it was renamed, they may have moved.
+// matchRivalContents compares the files with those of other jobs, which may be this one under another name.
 func (p *Position) matchRivalContents(ctx context.Context, files []Input, evidence []Evidence, source Files) error {
-	if !p.IsNew {
-		return nil
-	}
-	rivals, err := p.findRivals(files, func(in Input) consumed.Entry { return contentMark(in.Head) })
-	for i, job := range rivals {
-		if job == "" {
-			continue
-		}
-		if has, err := source.HasRecords(ctx, i, files[i].length, files[i].Head); err != nil {
+	for _, r := range p.rivals {
+		matches, err := p.of(r).matchContents(ctx, files, evidence, source)
+		if err != nil {
 			return err
-		} else if has {
-			evidence[i].Rival = cmp.Or(evidence[i].Rival, job)
+		}
+		for i := range matches {
+			if head, err := withRecords(ctx, source, i, matches[i]); err != nil {
+				return err
+			} else if head != "" {
+				evidence[i].Rival = cmp.Or(evidence[i].Rival, r.job)
+			}
 		}
 	}
-	return err
+	return nil
 }
 
 // UnnamedFile stands for a consumed file that no entry names.

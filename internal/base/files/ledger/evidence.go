@@ -55,11 +55,7 @@ func (p *Position) Examine(ctx context.Context, files []Input, v *View) ([]Evide
 			evidence[i] = p.explain(a, p.readings.ByName[files[i].Name])
 		}
 	}
-	rivals, err := p.findRivals(files, Input.Entry)
-	for i, job := range rivals {
-		evidence[i].Rival = job
-	}
-	return evidence, cmp.Or(err, p.matchLoads(ctx, files, evidence))
+	return evidence, cmp.Or(p.matchLoads(ctx, files, evidence), p.matchRivals(files, evidence))
 }
 
 // readHistory reads all pages once, for the position's readings and the arguments behind its salts.
@@ -113,19 +109,17 @@ func (p *Position) consumedUnder(a Arguments) Evidence {
 	return Evidence{Consumed: true, Other: &a}
 }
 
-// findRivals returns for each of some files another job whose position has an entry of it, if any.
-func (p *Position) findRivals(files []Input, entry func(Input) consumed.Entry) ([]string, error) {
-	jobs := make([]string, len(files))
+func (p *Position) matchRivals(files []Input, evidence []Evidence) error {
 	for _, r := range p.rivals {
-		answers, err := find(p.Index.In(consumed.SpaceOf(r.position), nil), files, entry)
+		has, err := p.of(r).Has(files)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		for i, a := range answers {
-			if a.Found() {
-				jobs[i] = cmp.Or(jobs[i], r.job)
+		for i := range has {
+			if has[i] {
+				evidence[i].Rival = cmp.Or(evidence[i].Rival, r.job)
 			}
 		}
 	}
-	return jobs, nil
+	return nil
 }

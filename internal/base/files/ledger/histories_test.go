@@ -39,7 +39,7 @@ func TestRowsAreNotDoubled(t *testing.T) {
 			o.consume(a)
 			for i := range 20 {
 				o.job = fmt.Sprint("customer", i)
-				o.consume(file("/in/"+o.job, o.job, i))
+				o.consume(file("/in/"+o.job, o.job+"\n", i))
 			}
 			o.job = "renamed"
 			o.expectUnread(plain, a)

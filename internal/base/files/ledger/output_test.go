@@ -100,7 +100,7 @@ func (o *output) proposeAs(p ledger.Proposal) plan.Location {
 	seen, err := o.open().View(o.t.Context(), e.Run, ledger.Scope{})
 	o.check(err)
 	e.Inputs, e.Files = nil, nil
-	p.Seen = seen.Number
+	p.Seen, p.Restores = seen.Number, seen.Restores
 	return plan.Location{Mode: plan.Append, Inputs: string(inputs), Update: &plan.Update{
 		Commit:    e.Commit,
 		Run:       e.Label(),

@@ -35,6 +35,11 @@ type Position struct {
 // rival is the position of another job, which may be the same job under another name.
 type rival struct{ job, position string }
 
+// of returns as much of a rival's position as lookups need.
+func (p *Position) of(r rival) *Position {
+	return &Position{ledger: p.ledger, Index: p.Index.In(consumed.SpaceOf(r.position), nil)}
+}
+
 func pair(a, b string) [2]string { return [...]string{min(a, b), max(a, b)} }
 
 func (l *Ledger) areApart(a, b string) bool { return slices.Contains(l.head.Apart, pair(a, b)) }

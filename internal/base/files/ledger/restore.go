@@ -52,6 +52,8 @@ func (l *Ledger) restore(ctx context.Context, audit plan.Audit) error {
 	return cmp.Or(l.rewriteIndex(&change), l.head.encode(&l.Manifest.State))
 }
 
+func (h *head) restores() int64 { return int64(len(h.Undone)) + h.Ahead }
+
 func among(entries []*Entry, commits []string) []*Entry {
 	return slices.DeleteFunc(slices.Clone(entries), func(e *Entry) bool { return !slices.Contains(commits, e.Commit) })
 }

@@ -33,6 +33,8 @@ type View struct {
 	// Restored has the job's entries that were undone since its latest commit. Undone has all such commits.
 	Restored []*Entry
 	Undone   map[string]bool
+	// Restores changes with each restore that undoes or brings back a commit.
+	Restores int64
 	// Lacks has the runs that the job's other outputs have, and this one should have: see Ledger.Lacks.
 	Lacks []*Entry
 	// Skips has the IDs of abandoned runs whose rows it lacks, although the job's position has passed their input.
@@ -71,6 +73,7 @@ func (l *Ledger) View(ctx context.Context, r Run, s Scope) (*View, error) {
 		Equivalence: l.equivalence(r, r.Job),
 		Submitted:   j.Submitted,
 		Undone:      h.Undone,
+		Restores:    h.restores(),
 		Skips:       slices.Sorted(maps.Keys(j.Skips)),
 		Lost:        h.Lost > j.since(),
 		Ahead:       h.Ahead > j.since(),
@@ -144,7 +147,7 @@ func (l *Ledger) findRestored(ctx context.Context, v *View, job string) error {
 // Outdates reports whether the output's position is no longer the one from which a staged commit has read.
 func (v *View) Outdates(consumes []byte, update *plan.Update) bool {
 	loc := plan.Location{Mode: plan.Append, Consumes: string(consumes), Update: update}
-	if p, err := proposalIn(loc); err == nil && p != nil && p.Seen > v.Number { // the output was removed or restored
+	if p, err := proposalIn(loc); err == nil && p != nil && p.missesRestore(v.Number, v.Restores) {
 		return true
 	}
 	_, _, err := consumed.Next(v.Manifest, loc)

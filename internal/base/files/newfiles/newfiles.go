@@ -130,6 +130,7 @@ type chooser struct {
 	// adoptsAll says that --adopt applies to all new files, because no output can say which of them it has.
 	adoptsAll bool
 	undone    undoneFiles
+	repeated  map[string]bool // the names of the new files that others begin with
 
 	adopted, moved, reread []string // for the report
 }
@@ -137,7 +138,10 @@ type chooser struct {
 // Choose returns what the job reads and records, or a stop.
 func Choose(facts Facts, request Request) (Result, error) {
 	c := &chooser{Facts: facts, Request: request, Recorded: map[int]ledger.Input{}, Waiting: map[int]bool{}}
-	c.undone = undoneFilesOf(c.Outputs)
+	c.undone, c.repeated = undoneFilesOf(c.Outputs), map[string]bool{}
+	for _, f := range c.Files {
+		c.repeated[f.Repeats] = true
+	}
 	ofOutputs := Stop(c.checkName(), c.checkEvidence(), c.checkStale(), c.checkRestored())
 	var doubts []finding
 	for i := range c.Files {
@@ -191,11 +195,12 @@ func (c *chooser) skip(i int, f finding) {
 }
 
 // readIfDue reads a new file, unless it is left for a later run. What a restore has undone is never left, because only
-// this run looks for it.
+// this run looks for it. Nor is the original of a copy, which would then count as the copy.
 func (c *chooser) readIfDue(i int) {
 	file := &c.Files[i]
 	isLate := c.Pinned && !file.Original
-	if !c.undone.has(file.Input) && (isLate || file.Deferred || !c.Limit.Takes(file.Size)) {
+	mustRead := c.undone.has(file.Input) || c.repeated[file.Name]
+	if !mustRead && (isLate || file.Deferred || !c.Limit.Takes(file.Size)) {
 		c.Waiting[i] = true
 		return
 	}

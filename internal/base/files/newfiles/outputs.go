@@ -185,8 +185,7 @@ func (c *chooser) checkRestored() error {
 	return nil
 }
 
-// missingAfterRestore returns the files whose rows a restore has removed, and that are not listed. A listed file stands
-// for only one of several with the same content.
+// missingAfterRestore returns the files whose rows a restore has removed, and that are neither listed nor moved.
 func (c *chooser) missingAfterRestore(o Output) (missing []string, runs []ledger.Run) {
 	hasRows := func(in ledger.Input) bool { return in.Use == ledger.Consumed && in.Size > 0 }
 	wanted := map[string]bool{} // by name
@@ -195,24 +194,24 @@ func (c *chooser) missingAfterRestore(o Output) (missing []string, runs []ledger
 			wanted[in.Name] = wanted[in.Name] || hasRows(in)
 		}
 	}
-	renamed := map[string]int{} // the other listed files, by head
+	others := map[string][]File{} // the other listed files, by version
 	for _, f := range c.Files {
-		if !wanted[f.Name] && f.Head != "" {
-			renamed[f.Head]++
+		if !wanted[f.Name] {
+			others[f.Version] = append(others[f.Version], f)
 		}
 		delete(wanted, f.Name)
 	}
 	for _, e := range slices.Backward(o.Restored) {
 		for _, in := range e.Inputs {
-			switch {
-			case !wanted[in.Name] || !hasRows(in):
-			case renamed[in.Head] > 0:
-				renamed[in.Head]--
-				delete(wanted, in.Name)
-			default:
-				missing = append(missing, in.Name)
-				runs = append(runs, e.Run)
+			if !wanted[in.Name] || !hasRows(in) {
+				continue
 			}
+			if i := slices.IndexFunc(others[in.Version], func(f File) bool { return f.IsMoveOf(in) }); i >= 0 {
+				others[in.Version] = slices.Delete(others[in.Version], i, i+1)
+				delete(wanted, in.Name)
+				continue
+			}
+			missing, runs = append(missing, in.Name), append(runs, e.Run)
 		}
 	}
 	return missing, runs

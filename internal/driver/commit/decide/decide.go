@@ -34,7 +34,7 @@ type Facts struct {
 	Histories map[int]*ledger.History
 	// Committed says which of the record's decided outputs a directory has, by ID.
 	Committed map[string]bool
-	// Erased has those that a table no longer has, although the record says that they are published.
+	// Erased has those that a table no longer has, although they were published.
 	Erased map[string]bool
 	// KeepsState has the sinks whose commits get an entry.
 	KeepsState map[int]bool

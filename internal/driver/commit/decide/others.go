@@ -44,6 +44,10 @@ func (d *decider) pass(other *runs.Run) error {
 	case d.graph.Repair() == plan.Rebuild && other.Repair != "": // a rebuild is the way out of a redo that can't finish
 		d.giveUpAll(other)
 		return nil
+	case d.isFailedRepair(other):
+		d.warn("the %s of %v has failed before it changed an output, and is given up", other.Repair, other)
+		d.giveUpAll(other)
+		return nil
 	case d.graph.OnlyNew():
 		return errUnfinished
 	case d.spec.ID != "" && (other.Name != "" || !sameCommand):
@@ -137,7 +141,7 @@ func (d *decider) checkDestinations() error {
 }
 
 // checkModes stops a job before it appends what its run has staged to replace an output, or the other way round. A table
-// stages the mode with its rows, and a directory refuses to be replaced by the parts of an append.
+// stages the mode with its rows, and the record has that of an append to a directory.
 func (d *decider) checkModes() error {
 	for _, n := range d.graph.CommitOrder() {
 		o := d.own.Output(runs.Key(d.graph, n))
@@ -146,7 +150,9 @@ func (d *decider) checkModes() error {
 		}
 		differs := o.Update.Replaces != n.Replaces()
 		if n.WritesFiles() {
-			differs = o.Update.Replaces && n.Appends()
+			// Version 1.10 does not record that it appends, but nothing else is staged beside a manifest without replacing it.
+			mayErase := !o.Update.Replaces && !o.Appends && n.Sink.CopyOf == "" && d.ledgerOf(n).Job != "" && d.spec.Finishes
+			differs = o.Update.Replaces && n.Appends() || mayErase && n.Replaces()
 		}
 		if differs {
 			return fault.Stopf("%v has not finished its commit to %s, and only one of it and this job replaces that "+

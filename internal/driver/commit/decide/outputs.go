@@ -120,7 +120,7 @@ func (d *decider) mustGiveUp(n *plan.Node, o runs.Output) bool {
 	switch {
 	case d.hasCommit(n, o):
 		return false
-	case o.State == runs.Lost, v != nil && v.Undone[o.ID]:
+	case o.State == runs.Lost, d.facts.Erased[o.ID], v != nil && v.Undone[o.ID]:
 		return true
 	case v == nil:
 	case o.State == runs.Committing && (v.Lost || d.mayHaveForgotten(v)): // it may have moved the position
@@ -130,7 +130,7 @@ func (d *decider) mustGiveUp(n *plan.Node, o runs.Output) bool {
 	// A connector without state can't settle a doubt if it refuses, and a cluster can't tell lost files from a missing
 	// mount.
 	unsettled := o.State == runs.Committing && (v == nil || n.WritesFiles())
-	mayRecompute := d.spec.Recompute && d.own.Args == d.graph.Args
+	mayRecompute := d.spec.Recompute && d.own != nil && d.own.Args == d.graph.Args
 	return mayRecompute && (o.State == runs.Refused || unsettled)
 }
 

@@ -116,6 +116,16 @@ func (d *decider) canFinishRepair() bool {
 	return isHalfCommitted && !slices.ContainsFunc(d.own.Outputs, isStuck)
 }
 
+// isFailedRepair reports whether a repair can't commit its first output, and so has changed none.
+func (d *decider) isFailedRepair(r *runs.Run) bool {
+	if r.Repair == "" || r.Has(runs.Published) || !r.IsPending() {
+		return false
+	}
+	first := r.Outputs[slices.IndexFunc(r.Outputs, runs.Output.Pending)]
+	n := d.sinks[first.Key]
+	return n != nil && d.isStuck(n, first)
+}
+
 // isStuck reports whether what a repair has staged for an output can't be committed.
 func (d *decider) isStuck(n *plan.Node, o runs.Output) bool {
 	return o.State == runs.Refused && !d.hasCommit(n, o) || d.mustGiveUp(n, o)
@@ -198,11 +208,12 @@ func (d *decider) chooseRepairFiles() (err error) {
 	return err
 }
 
-// followsReloaded reports whether a sink has the job's position in a source that a load reads in full.
+// followsReloaded reports whether a sink has the job's position in a source that a load reads in full. The files of an
+// append are compared one by one.
 func (d *decider) followsReloaded(n *plan.Node) bool {
-	return n.Appends() && slices.ContainsFunc(d.facts.Reloaded, func(name string) bool {
-		return d.hasPosition(d.ledgerOf(n), name)
-	})
+	v := d.ledgerOf(n)
+	hasPosition := func(source string) bool { return d.hasPosition(v, source) }
+	return n.Appends() && slices.ContainsFunc(d.facts.Reloaded, hasPosition) || Upserts(d.graph, n) && v.Since > 0
 }
 
 // checkStagedRepair has a repair computed again after its commit, if its inputs may have changed since.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"maps"
+	"path"
 	"slices"
 
 	"fletch/fault"
@@ -117,17 +118,13 @@ func (d *decider) otherArguments() error {
 func (d *decider) checkName() error {
 	computed, skipped := d.having(Compute), d.having(Skip)
 	isUnused := func(n *plan.Node) bool { return len(d.ledgerOf(n).SameName) == 0 }
-	hadSameOutputs := func(n *plan.Node) bool {
-		isSame := func(e ledger.Entry) bool { return d.facts.Command.HasOutputsOf(e.Run) }
-		return n.Replaces() && slices.ContainsFunc(d.ledgerOf(n).SameName, isSame)
-	}
 	lacksRows := func(n *plan.Node) bool { return isUnused(n) || !d.graph.OnlyNew() && !d.isRepeatedIn(n) }
 	switch {
 	case len(computed) == 0 || d.Partial || d.spec.Finishes:
 		return nil
 	case d.own != nil && d.own.Repair == plan.Rebuild:
 		return fault.Stopf("%v is a rebuild that has failed: add --rebuild to repeat it, or %s", d.own, abandonAdvice(d.own))
-	case len(skipped) == 0 && (!slices.ContainsFunc(computed, isUnused) || slices.ContainsFunc(computed, hadSameOutputs)):
+	case len(skipped) == 0 && !slices.ContainsFunc(computed, isUnused), slices.ContainsFunc(computed, d.wouldOverwrite):
 		return d.otherArguments()
 	case len(skipped) > 0 && !slices.ContainsFunc(computed, lacksRows): // other commands have written the rest
 		for _, n := range computed {
@@ -139,6 +136,15 @@ func (d *decider) checkName() error {
 			"--checkpoints, name that; otherwise add --redo", d.Run, Paths(skipped), Paths(computed), d.facts.Record)
 	}
 	return d.checkRepeated()
+}
+
+// wouldOverwrite reports whether the job would replace an output that has had the run from another command with the same
+// outputs, or in which a run of another name has followed one of this name.
+func (d *decider) wouldOverwrite(n *plan.Node) bool {
+	v := d.ledgerOf(n)
+	isSame := func(e ledger.Entry) bool { return d.facts.Command.HasOutputsOf(e.Run) }
+	isFollowed := len(v.SameName) > 0 && path.Dir(v.Replacer) != path.Dir(d.label)
+	return n.Replaces() && (isFollowed || slices.ContainsFunc(v.SameName, isSame))
 }
 
 // checkRepeated returns an error if the job would compute an output that has the run from another command.

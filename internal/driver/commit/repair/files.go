@@ -213,8 +213,11 @@ func (t *Target) checkReadElsewhere(f newfiles.File) error {
 			return fault.Stopf("input %s %s: %s", f.Name, why, advice)
 		case original != "" && t.isUndone():
 			return t.Refuse("an output has the rows of %s from %s", f.Name, original)
-		case e.Rival != "" && !t.rebuilds() && t.origins[0].IsUntracked():
+		case t.rebuilds():
+		case e.Rival != "" && t.origins[0].IsUntracked():
 			return t.Refuse("job %s has consumed %s for the same output", e.Rival, f.Name)
+		case e.Changed && e.Load != nil && !t.origins[0].IsUntracked():
+			return t.Refuse("%s has changed, and was also part of a full load by %v", f.Name, e.Load.Run)
 		}
 	}
 	return nil

@@ -32,7 +32,7 @@ func (c *chooser) chooseLoaded() error {
 	for i, in := range c.Tracked {
 		c.Recorded[in.Name] = ledger.Input{}
 		for _, o := range c.Outputs {
-			if !o.Appends() || in.Size == 0 {
+			if !o.Appends() {
 				continue
 			}
 			if err := c.checkUnloaded(o, in, c.Known[o.ID][i]); err != nil {
@@ -82,9 +82,12 @@ func (c *chooser) isReplacedPart(r *ledger.Reading) bool {
 // checkUnloaded stops the redo of a load if an output has the rows of a file from another run.
 func (c *chooser) checkUnloaded(o *Output, in ledger.Input, known bool) error {
 	for _, r := range c.readings[o].ByName[in.Name] {
-		if r.IsRead() && c.isOther(o, r) {
+		if r.IsRead() && c.isOther(o, r) && r.Size+in.Size > 0 {
 			return c.wouldDouble(o, r, in.Name)
 		}
+	}
+	if in.Size == 0 {
+		return nil
 	}
 	return c.checkUnread(o, []ledger.Input{in}, known)
 }

@@ -194,8 +194,8 @@ func (l *lister) findCommits(ctx context.Context) (err error) {
 			case run.Name != "", o.State == runs.Begun, n == nil:
 			case n.WritesFiles():
 				f.Committed[o.ID], err = publish.PublishedBy(ctx, n.Sink.Path, o.ID)
-			case n.WritesTable() && o.State == runs.Published && !run.Incremental:
-				f.Erased[o.ID], err = l.isErased(ctx, n, o.ID)
+			case n.WritesTable() && (o.State == runs.Published || o.State == runs.Committing) && !run.Incremental:
+				f.Erased[o.ID], err = l.isErased(ctx, n, o)
 			}
 			if err != nil {
 				return err
@@ -206,7 +206,7 @@ func (l *lister) findCommits(ctx context.Context) (err error) {
 }
 
 // isErased reports whether a table was removed since a commit, or restored to before it.
-func (l *lister) isErased(ctx context.Context, n *plan.Node, commit string) (bool, error) {
+func (l *lister) isErased(ctx context.Context, n *plan.Node, o runs.Output) (bool, error) {
 	stored, err := l.openLedger(ctx, n)
 	if err != nil {
 		return false, err
@@ -217,7 +217,7 @@ func (l *lister) isErased(ctx context.Context, n *plan.Node, commit string) (boo
 		return false, err
 	}
 	isNew := v.Number == 0 && !v.Foreign && !v.Lost
-	return isNew || v.Undone[commit], nil
+	return isNew && o.State == runs.Published || v.Undone[o.ID], nil
 }
 
 // checkNotMoved returns an error if the default place of the record has changed with the job's outputs, and the old one

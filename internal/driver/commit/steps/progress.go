@@ -137,7 +137,7 @@ func (l *lister) fillUpdate(u *plan.Update, n *plan.Node, position string) {
 		for _, a := range d.Accepted {
 			v.Equivalence.Accept(a)
 		}
-		p.Seen = v.Number
+		p.Seen, p.Restores = v.Number, v.Restores
 	}
 	if p.Tracked && g.OnlyNew() {
 		p.Accepts = v.Equivalence.Salts()
