@@ -33,11 +33,12 @@ type command struct {
 	redoes *run   // may be nil
 	code   int    // of its first try
 
-	run   string   // what the oracle calls the run of its latest try. Without an id, each try has its own
-	last  pipeline // of that try
-	args  []string // likewise
-	alive int      // counts its processes
-	done  bool     // that try has succeeded, or its user has given it up
+	run    string   // what the oracle calls the run of its latest try. Without an id, each try has its own
+	last   pipeline // of that try
+	args   []string // likewise
+	latest int      // the number of its process
+	alive  int      // counts its processes
+	done   bool     // that try has succeeded, or its user has given it up
 }
 
 func (c *command) isUnfinished() bool { return !c.done || c.alive > 0 }
@@ -100,9 +101,7 @@ func (w *world) run(e script.Event) {
 		w.tryOnce(w.commandFor(e.Verb(), night), e)
 		return
 	}
-	// A load reads copies as they are. Without a name, it leaves no trace in a database that has no state.
-	leavesNoTrace := !e.Has("named") && slices.ContainsFunc(w.pipeline.outputs, (*output).isStateless)
-	if w.supplier.hasCopies() || leavesNoTrace || e.Verb() == refresh && w.hidesReplacement() {
+	if !w.mayLoad(w.pipeline, e.Has("named")) {
 		w.skip()
 		return
 	}
@@ -111,6 +110,12 @@ func (w *world) run(e script.Event) {
 		c.id = fmt.Sprint(c.mode, len(w.commands))
 	}
 	w.tryOnce(w.add(c), e)
+}
+
+// mayLoad reports whether the user may load all input by hand. That reads copies as they are. Without a name, it leaves
+// no trace in a database that has no state.
+func (w *world) mayLoad(with pipeline, isNamed bool) bool {
+	return !w.supplier.hasCopies() && (isNamed || !slices.ContainsFunc(with.outputs, (*output).isStateless))
 }
 
 func (w *world) tryOnce(c *command, e script.Event) {
@@ -182,12 +187,13 @@ func (w *world) jobFor(c *command, p pipeline, options script.Event) *job {
 
 // describe tells the oracle what a try is meant to do.
 func (w *world) describe(c *command, j *job) oracle.Command {
+	process := w.processes
 	d := oracle.Command{
 		Job:         c.job,
 		Run:         c.run,
 		Source:      input,
 		Code:        j.code,
-		Selects:     func(r oracle.Record) bool { return j.selects(r.Region) && w.supplier.delivers(r, j.night) },
+		Selects:     func(r oracle.Record) bool { return j.selects(r.Region) && w.supplier.delivers(r, j.night, process) },
 		Drops:       j.dropsRecord,
 		Rebuilds:    c.mode == rebuild && c.redoes == nil,
 		GivesUp:     c.repairs() && j.options.Has("adopt"),
@@ -197,8 +203,8 @@ func (w *world) describe(c *command, j *job) oracle.Command {
 		ReplacesAll: map[string]bool{},
 		Upserts:     j.upserts(),
 		Tracked:     j.onlyNew || c.id != "" && !j.replaces,
-		Limited:     j.isLimited() && !c.repairs(),
-		MayIdle:     len(w.unusual) > 0 || w.happened("empty", "drops-all"),
+		Limited:     j.isLimited(),
+		MayIdle:     len(w.unusual) > 0 || w.happened("empty", "drops-all") || w.resumes(c),
 	}
 	if c.redoes != nil {
 		d.Redoes = c.redoes.name

@@ -14,7 +14,7 @@
 //	pipeline.go       the traits of the first line, and changes to the code and the arguments
 //	events.go         the verbs of the other lines, their options, and which are ordinary and so must not stop a job
 //	supplier.go       changes to the input; output.go has those to the outputs
-//	generate.go       makes a script from a seed
+//	generate.go       makes a script from a seed; limits.go has the combinations that are not played
 //	world.go          plays a script, and shows the oracle what happens
 //	job.go            the pipeline's jobs; command.go, repair.go, tool.go and process.go start them
 //	user.go           the ways past a stop, chosen without reading it. TestAdvice follows the messages
@@ -45,9 +45,13 @@
 // # Limits
 //
 // Other tests cover clusters, Iceberg, PostgreSQL, connectors as sources, multipart uploads and quarantines. Histories
-// avoid what no recorded state can show: a file or an output upstream that is both renamed and changed, an unnamed load
-// into a database without state before an incremental run, a change of such a database before --resume, and another
-// command for outputs that are named after the job's time, or the loss of those times.
+// avoid what no recorded state can show:
+//
+//   - a file, an output or a job that is both renamed and changed
+//   - a short file that is read after a longer one which begins with it
+//   - for a database without state: an unnamed load before an incremental run, two overlapping replacements, and a
+//     change before --resume
+//   - another command for outputs that are named after the job's time, or the loss of those times
 //
 // This package is not an API.
 package runsim

@@ -99,22 +99,11 @@ func maintenance(change func(*world, *output)) func(*world, script.Event) {
 // hidesChanges reports whether a retry would have no means to notice a change of an output: it is a database without
 // state, or has the times of stamped runs, without which these have other outputs.
 func (w *world) hidesChanges(o *output) bool {
-	if w.hidesReplacement() && has("relocate", "remove", "restore")(w.present) {
-		return true
-	}
 	if o.isStateless() && w.setup.Has("resume") && !readsNewFiles(w.setup) {
 		return w.isUnfinished(mainJob)
 	}
 	_, isDirectory := o.directory()
 	return isDirectory && w.setup.Has("stamped") && !w.setup.Has("state-dir") && len(w.pipeline.outputs) > 1
-}
-
-// hidesReplacement reports whether an output is both moved and replaced, and so looks like another one: to the job that
-// reads it, or to the loads that write it.
-func (w *world) hidesReplacement() bool {
-	isRead := w.happened(downstreamJob) && w.happened("remove", "restore", refresh)
-	isEmptied := w.happened("remove") || w.happened("empty-backup") && w.happened("restore")
-	return w.happened("relocate") && (isRead || w.setup.Has("daily") && isEmptied)
 }
 
 func (w *world) remove(o *output) {

@@ -110,7 +110,7 @@ func suitsRedos(setup script.Event) bool {
 
 // setUp plays a script's first line, which also begins the first night.
 func (w *world) setUp(e script.Event) {
-	w.supplier = supplier{volume: w.disk, root: "in", counts: map[int64]int64{}, copied: map[copyOf]bool{}}
+	w.supplier = supplier{volume: w.disk, root: "in", counts: map[int64]int64{}, copied: map[copyOf]int{}}
 	if e.Has("remote-input") {
 		w.supplier.volume = w.bucket
 	}
@@ -126,9 +126,7 @@ func (w *world) setUp(e script.Event) {
 
 // addOutput can put an output inside the input.
 func (w *world) addOutput(e script.Event) {
-	// A plain job may write into its input once. If that output is dropped and stays there, it is input like any other.
-	isPlain := w.setup.Has("replace") && w.setup.Has("unnamed")
-	if len(w.pipeline.outputs) >= maxOutputs || e.Has("inside") && isPlain {
+	if len(w.pipeline.outputs) >= maxOutputs {
 		w.skip()
 		return
 	}

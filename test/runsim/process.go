@@ -54,6 +54,9 @@ func (w *world) try(c *command, with pipeline, options script.Event) error {
 		c.done = true
 		return nil
 	}
+	if j.replaces && c.id == "" && slices.ContainsFunc(j.outputs, (*output).isStateless) {
+		w.drain() // nothing orders two such commits
+	}
 	w.tries++
 	p := w.newProcess(c, j)
 	p.config.Resume = w.resumes(c)
@@ -71,11 +74,14 @@ func (w *world) try(c *command, with pipeline, options script.Event) error {
 	}
 	isRetry := c.args != nil && (c.id != "" || p.config.Resume)
 	w.unusualIf(isRetry && !slices.Equal(c.args, j.args()), "argument") // that is another command
-	w.unusualIf(c.redoes != nil && (j.options.Has("reject") || !c.redoes.first.done), "redo")
+	w.unusualIf(c.redoes != nil && !c.redoes.first.done, "redo")
 	c.last, c.args = with, j.args()
-	c.done, w.resumable = false, nil
+	c.done = false
+	w.unusualIf(j.options.Has("reject") && w.isRepairing(), "redo")
 	w.noteConflicts(c)
 	p.name, p.try = c.run+p.flags(), w.model.Start(w.describe(c, j))
+	w.resumable = nil
+	c.latest = p.number
 	c.alive++
 	p.start(p)
 	return p.err
@@ -83,10 +89,17 @@ func (w *world) try(c *command, with pipeline, options script.Event) error {
 
 // noteConflicts permits stops if a command is ordinary, but does not go with what else has happened.
 func (w *world) noteConflicts(c *command) {
+	if w.setup.Has("fresh") && !w.setup.Has("state-dir") { // each night has its own record, so none finishes another
+		isOtherNight := func(other *command) bool { return other.night != c.night && other.isUnfinished() }
+		mayDiverge := len(w.pipeline.outputs) > 2 || w.isRepairing()
+		w.unusualIf(mayDiverge && slices.ContainsFunc(w.commands, isOtherNight), "fresh")
+	}
 	switch {
 	case c.redoes != nil:
-		isReplaced := w.setup.Has("replace") && !w.hasOnly(c.redoes)
+		isRunning := func(other *command) bool { return other.alive > 0 && !other.repairs() }
+		isReplaced := w.setup.Has("replace") && (!w.hasOnly(c.redoes) || slices.ContainsFunc(w.commands, isRunning))
 		w.unusualIf(!suitsRedos(w.setup) || isReplaced || w.happened(obstaclesToRedos...), "redo")
+		w.unusualIf(w.isUnfinished(secondJob), secondJob) // its commit may outdate what the redo has staged
 	case c.job == mainJob && appendsBlindly(w.setup):
 		w.unusualIf(w.happened("reject") || slices.ContainsFunc(w.facts, isFault), "retry")
 	case c.job == mainJob && w.setup.Has("replace"):
@@ -233,7 +246,7 @@ func (p *process) Ended(killed bool) {
 	c.alive--
 	switch outcome := p.exit(killed); {
 	case outcome == "succeeds":
-		c.done = true
+		c.done = c.done || c.latest == p.number
 		w.report(w.model.Succeed(p.try))
 	case outcome == "stops":
 		w.lastStop = p.err.Error()

@@ -67,7 +67,8 @@ func (w *world) committedRuns(job string) (runs []*run) {
 
 // hasOnly reports whether a run is the latest of its job, and no output has rows of another one.
 func (w *world) hasOnly(r *run) bool {
-	return r.name == w.runs[len(w.runs)-1].name && !slices.ContainsFunc(w.pipeline.outputs, func(o *output) bool {
+	isLatest := r.name == w.runs[len(w.runs)-1].name && !w.happened("drops-all") // or no row would show another
+	return isLatest && !slices.ContainsFunc(w.pipeline.outputs, func(o *output) bool {
 		return len(o.rowsOf(r)) < len(o.rows())
 	})
 }

@@ -3,6 +3,7 @@ package runsim
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"path"
 	"slices"
 	"strings"
@@ -37,8 +38,8 @@ type supplier struct {
 	counts  map[int64]int64 // of deliveries, by night
 	files   []*inputFile    // below root, the newest last
 	second  []*inputFile
-	copied  map[copyOf]bool
-	lookups int64 // the version of the lookup table
+	copied  map[copyOf]int // how many processes had started when the copy was removed
+	lookups int64          // the version of the lookup table
 }
 
 // copyOf says that a night has a copy of a file.
@@ -70,9 +71,9 @@ func (s *supplier) hasCopies() bool {
 	return slices.ContainsFunc(s.files, func(f *inputFile) bool { return f.isCopy })
 }
 
-// delivers reports whether a record is or was in the directory of a night, or anywhere if that is zero.
-func (s *supplier) delivers(r oracle.Record, night int64) bool {
-	return night == 0 || night == r.File/filesPerNight || s.copied[copyOf{r.File, night}]
+// delivers reports whether a process may find a record in the directory of a night, or anywhere if that is zero.
+func (s *supplier) delivers(r oracle.Record, night int64, process int) bool {
+	return night == 0 || night == r.File/filesPerNight || process <= s.copied[copyOf{r.File, night}]
 }
 
 func (s *supplier) nextNumber(night int64) int64 {
@@ -253,7 +254,8 @@ func (w *world) rewrite(script.Event) {
 // that is in its directory, so it gets the copy in the next night's.
 func (w *world) copyFile(e script.Event) {
 	original := w.supplier.newest()
-	if len(original.records) == 0 || original.torn || original.changed || w.happened(load, refresh) {
+	mayComeFirst := e.Has("longer") && w.setup.Has("daily") && !w.isConsumed(original)
+	if len(original.records) == 0 || original.torn || original.changed || w.happened(load, refresh) || mayComeFirst {
 		w.skip()
 		return
 	}
@@ -263,7 +265,7 @@ func (w *world) copyFile(e script.Event) {
 	f := w.newFile(w.supplier.night)
 	f.records, f.isCopy, original.isCopied = original.records, true, true
 	for _, r := range f.records {
-		w.supplier.copied[copyOf{r.File, w.supplier.night}] = true
+		w.supplier.copied[copyOf{r.File, w.supplier.night}] = math.MaxInt
 	}
 	if e.Has("longer") {
 		f.add(mainRegions...)

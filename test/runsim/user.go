@@ -108,13 +108,20 @@ func (w *world) removeCopies() []*inputFile {
 	if !slices.ContainsFunc(w.supplier.files, func(f *inputFile) bool { return !f.isCopy }) {
 		newest.isCopy = false // its original has expired, and the input must not be empty
 	}
-	return w.removeFiles(func(f *inputFile) bool { return f.isCopy })
+	removed := w.removeFiles(func(f *inputFile) bool { return f.isCopy })
+	for _, f := range removed {
+		for _, r := range f.records {
+			w.supplier.copied[copyOf{r.File, f.number / filesPerNight}] = w.processes
+		}
+	}
+	return removed
 }
 
 // repeatOthers repeats the other unfinished commands as they were.
 func (w *world) repeatOthers(stopped *command) (helped bool) {
 	for _, c := range w.commands {
-		if !c.done && c != stopped && c.job != compactJob {
+		isLoad := c.mode == load || c.mode == refresh
+		if !c.done && c != stopped && c.job != compactJob && (!isLoad || w.mayLoad(c.last, c.id != "")) {
 			helped = w.persist(c, c.last) == nil || helped
 		}
 	}
@@ -179,7 +186,7 @@ func (w *world) abandonAll(stopped *command) bool {
 	for _, id := range ids {
 		w.abandonRun(stopped.job, id, nil)
 	}
-	stopped.done = false
+	stopped.done = stopped.done && w.setup.Has("upsert") && w.setup.Has("daily") // it would overwrite later values
 	return len(ids) > 0
 }
 

@@ -106,10 +106,15 @@ func (w *world) event(e script.Event) {
 		w.scheduler.Sleep(eventPause)
 		w.disk.Flush()
 	}
-	if w.violation == nil {
-		w.record(e)
-		verbs[e.Verb()].play(w, e)
+	if w.violation != nil {
+		return
 	}
+	wasTraceable := !w.isUntraceable()
+	if w.record(e); wasTraceable && w.isUntraceable() {
+		w.skip()
+		return
+	}
+	verbs[e.Verb()].play(w, e)
 }
 
 // recover completes all runs, and then one more night of each job.

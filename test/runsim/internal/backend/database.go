@@ -55,8 +55,8 @@ func (d *Database) Stages(run string) bool {
 	})
 }
 
-// HasState reports whether Fletch has stored anything in it.
-func (d *Database) HasState() bool { return len(d.values) > 0 }
+// HasState reports whether it has a ledger.
+func (d *Database) HasState() bool { return len(d.values["state"]) > 0 }
 
 // Move implements Output.
 func (d *Database) Move(name string) { d.name = name }

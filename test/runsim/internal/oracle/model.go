@@ -45,8 +45,8 @@ const (
 // Violation is a broken rule.
 type Violation struct{ Kind, Detail string }
 
-func violation(kind, output string, r Record) *Violation {
-	return &Violation{kind, fmt.Sprintf("%s %+v", output, r)}
+func violation(kind, in string, r Record) *Violation {
+	return &Violation{kind, fmt.Sprintf("%s %+v", in, r)}
 }
 
 // Model follows one pipeline. Its times count its calls, from 1.
@@ -198,7 +198,7 @@ func (m *Model) rowsOf(t *Try) (rows []Row) {
 	return rows
 }
 
-// Observe checks the rows of an output, which at most one commit has changed. A later command may commit what a try has
+// Observe checks the rows of an output, which at most one commit has changed. Another command may commit what a try has
 // decided, or compute it again. So any try of the run may explain the change.
 func (m *Model) Observe(name string, rows []Row) *Violation {
 	p := m.place(name)
@@ -210,11 +210,13 @@ func (m *Model) Observe(name string, rows []Row) *Violation {
 	}
 	v := &Violation{"corrupt", name + " has changed without a command"}
 	for _, t := range m.tries {
-		mayCommit := len(added) == 0 || added[0].Try == t.Number || added[0].Try > t.Number && !t.Doomed
+		isByOther := len(added) > 0 && (added[0].Try > t.Number || m.tries[added[0].Try].target() != t.target())
+		mayCommit := len(added) == 0 || added[0].Try == t.Number || isByOther && !t.Doomed
 		if !mayCommit || len(added) > 0 && added[0].Run != t.target() || !slices.Contains(t.Outputs, name) {
 			continue
 		}
-		next := state{rows, p.ghosts, p.undone, p.succeeded}
+		isUnread := func(u Row) bool { return !hasFile(added, u.File) }
+		next := state{rows, p.ghosts, filter(p.undone, isUnread), p.succeeded}
 		if t.Rebuilds || t.ReplacesAll[name] {
 			next.ghosts, next.undone = nil, nil
 		}
@@ -235,7 +237,7 @@ func (m *Model) adds(t *Try, name string, next state, added []Row) *Violation {
 			return k.Stamp == r.Stamp || m.overwrites(t, k) && (t.ReplacesAll[name] || k.Region == r.Region)
 		}
 		copies := count(added, r.ID)
-		isUpserted := t.Upserts && (r.ID == 0 || count(p.rows, r.ID) > 0)
+		isUpserted := t.Upserts && (r.ID == 0 || !t.Incremental || count(p.rows, r.ID) > 0)
 		if t.Tracked && !isUpserted {
 			copies += count(kept, r.ID) + count(next.ghosts, r.ID)
 		}
@@ -262,9 +264,9 @@ func (m *Model) removes(t *Try, name string, next *state, added, removed []Row) 
 		}
 		isGivenUp := t.GivesUp && (t.Rebuilds || t.Replaces && r.Try == 0)
 		isRepaired := t.Redoes != "" && r.Run == t.Redoes || t.Rebuilds && m.tries[r.Try].Job == t.Job || isGivenUp
-		fate, isCovered := m.place(t.Source).offers[r.Record].fate, !t.Selects(r.Record) || m.has(t, *next, r.Record)
-		isExact := isRepaired && (fate >= Withdrawn || t.GivesUp || isCovered)
-		if mayGo := isExact || (m.overwrites(t, r) || isUpserted) && !m.isLate(t, r, fate == 0 && !isCovered); !mayGo {
+		o, isCovered := m.place(t.Source).offers[r.Record], !t.Selects(r.Record) || m.has(t, *next, r.Record)
+		isExact := isRepaired && (o.fate >= Withdrawn || o.from > t.start || t.GivesUp || isCovered)
+		if mayGo := isExact || (m.overwrites(t, r) || isUpserted) && !m.isLate(t, r, o.fate == 0 && !isCovered); !mayGo {
 			return violation("erased", name, r.Record)
 		}
 	}
@@ -285,7 +287,8 @@ func (m *Model) isLate(t *Try, r Row, overlooks bool) bool {
 	precedes := func(x *Try) bool {
 		return x.Run == t.target() && !x.Incremental && m.unusual < x.start && 0 < x.computed && x.computed < other.start
 	}
-	return t.Named && other.Named && r.Run != t.target() && (t.Replaces && overlooks || m.anyTry(precedes))
+	isLater := t.Named && other.Named && other.start > m.first[t.target()].start
+	return isLater && (t.Replaces && overlooks || m.anyTry(precedes))
 }
 
 // Stop checks a try that has stopped.
@@ -317,10 +320,10 @@ func (m *Model) Succeed(t *Try) *Violation {
 func (m *Model) missing(t *Try, name string, s state, removed []Row) *Violation {
 	isOwn := func(r Row) bool { return r.Run == t.target() }
 	own := filter(slices.Concat(s.rows, s.ghosts, removed, m.rowsOf(t)), isOwn)
-	isLimited := m.anyTry(func(x *Try) bool { return x.Run == t.Run && x.Limited })
-	owesAll := !t.isRedone && (!isLimited || len(own) == 0 && !t.MayIdle)
+	isLimited := m.anyTry(func(x *Try) bool { return x.Limited && (x.Run == t.Run || x.Number == cmp.Or(own...).Try) })
+	owesAll := !t.isRedone && (t.Rebuilds || !isLimited || len(own) == 0 && !t.MayIdle)
 	for r, offer := range m.place(t.Source).offers {
-		isBegun := r.Origin == 0 && slices.ContainsFunc(own, func(o Row) bool { return o.File == r.File })
+		isBegun := r.Origin == 0 && r.File > 0 && hasFile(own, r.File)
 		isDue := offer.fate == 0 && offer.from < t.since && t.Selects(r)
 		if isDue && (owesAll || isBegun) && !m.has(t, s, r) && !m.spares(t, s) {
 			return violation("missing", name, r)
@@ -336,19 +339,19 @@ func (m *Model) has(t *Try, s state, want Record) bool {
 		return (r.Record == want || isNewer) && (t.Tracked || r.Run == t.target())
 	}
 	drops := func(x *Try) bool {
-		deselects := x.start > t.since && (x.Rebuilds || x.Redoes == t.target()) && !x.Selects(want)
-		return x.Job == t.Job && (deselects || (!t.repairs() || x.start >= t.since) && x.Drops(want))
+		replaces := x.start > t.since && (x.Rebuilds || x.Redoes == t.target())
+		return replaces && !x.Selects(want) || x.Job == t.Job && (!t.repairs() || x.start >= t.since) && x.Drops(want)
 	}
 	return slices.ContainsFunc(s.rows, counts) || slices.ContainsFunc(s.ghosts, counts) || m.anyTry(drops)
 }
 
-// spares reports whether a replacement may leave an output alone, because a later one has written it.
+// spares reports whether an output may lack the rows of a try, because a later run has taken their place.
 func (m *Model) spares(t *Try, s state) bool {
 	rows, began := slices.Concat(s.rows, s.ghosts), m.first[t.target()].start
-	return t.Replaces && m.anyTry(func(x *Try) bool {
+	return m.anyTry(func(x *Try) bool {
 		isIts := func(r Row) bool { return r.Try >= x.Number && r.Run == x.target() }
 		isLater := max(x.start, x.computed) > began && x.target() != t.target()
-		return isLater && (len(rows) == 0 || slices.ContainsFunc(rows, isIts))
+		return (t.Replaces || x.Replaces) && isLater && (len(rows) == 0 || slices.ContainsFunc(rows, isIts))
 	})
 }
 
@@ -378,23 +381,15 @@ func (m *Model) lagging(t *Try, name string) *Violation {
 			reset := max(q.reset, p.reset)
 			isSettled := max(q.landed[r.Stamp], reset) < t.since || r.Run == t.Run && r.Try <= t.Number && reset < t.start
 			hasOwnOutput := !by.Incremental && !slices.Contains(by.Outputs, name) && len(minus(by.Outputs, t.Outputs)) > 0
+			isGivenUp := fate == Expired && m.anyTry(func(x *Try) bool { return x.GivesUp && x.Redoes == r.Run })
 			isOwed := t.Series != "" && by.Series == t.Series && !hasOwnOutput && fate < Withdrawn && isSettled
 			isOlder := func(x Row) bool { return x.Run == r.Run && x.Try < m.first[by.Run].Number }
 			lacksRedo := by.Redoes == r.Run && slices.Contains(q.rows, r) && slices.ContainsFunc(p.rows, isOlder)
-			if isOwed && !t.isRedone && (lacksRedo || !m.has(t, p.state, r.Record)) {
+			lacks := lacksRedo || !m.has(t, p.state, r.Record) && !m.spares(t, p.state)
+			if isOwed && lacks && !isGivenUp && !t.isRedone {
 				return violation("lagging", name, r.Record)
 			}
 		}
 	}
 	return nil
 }
-
-func filter[T any](all []T, keeps func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(all), func(x T) bool { return !keeps(x) })
-}
-
-func minus[T comparable](all, others []T) []T {
-	return filter(all, func(x T) bool { return !slices.Contains(others, x) })
-}
-
-func count(in []Row, id int64) int { return len(filter(in, func(r Row) bool { return r.ID == id })) }
