@@ -84,7 +84,7 @@ var planted = []file{
 	}},
 	{"internal/base/files/ledger/commit.go", []safeguard{
 		{"a stalled run acts on an outdated decision", `if «rival != nil» {`, "false", simulator},
-		{"a late retry replaces newer partitions", `if «c.proposal == nil» {`, "true", simulator},
+		{"a late retry replaces newer partitions", `if «p == nil» ||`, "true", simulator},
 	}},
 	{"internal/driver/commit/runs/try.go", []safeguard{
 		{"a dead holder is waited for", `|| «slices.Contains(dead, h.Job)» {`, "false", simulator},

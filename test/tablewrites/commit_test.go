@@ -54,7 +54,7 @@ func TestAnotherWriterWinsTheRace(t *testing.T) {
 		"an optional column":            {"append", addsColumn(false), "", "a1 a2 b1"},
 		"a required column":             {"append", addsColumn(true), "columns have changed", "a1 b1"},
 		"replacement after an append":   {"replace", appends("b7"), "have changed while it ran", "a1 b1 b7"},
-		"replacements":                  {"replace", replaces, "", "a2"},
+		"replacements":                  {"replace", replaces, "since this one began", "a7"},
 		"a rewrite after a replacement": {"rewrite", replaces, "--recompute", "a7"},
 		"another partition":             {"partitions", appends("b7"), "", "a2 b1 b7"},
 		"the same partition":            {"partitions", appends("a7"), "have changed while it ran", "a1 a7 b1"},

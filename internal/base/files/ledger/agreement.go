@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -10,11 +11,11 @@ import (
 )
 
 // Lacks returns the entries of a job in another output whose rows this one lacks, or has only from before a repair.
-// key is what Run.Outputs has for this output.
+// key and otherKey are what Run.Outputs has for the two.
 //
 // Invariant: outputs that share an entry with Agreed had the same runs when it committed. So only later entries are
 // compared, and none if it is the latest in both.
-func (l *Ledger) Lacks(ctx context.Context, r Run, key string, other *Ledger) ([]*Entry, error) {
+func (l *Ledger) Lacks(ctx context.Context, r Run, key string, other *Ledger, otherKey string) ([]*Entry, error) {
 	own := l.head.Jobs[r.Job]
 	its, hasRuns := other.head.Jobs[r.Job]
 	if !hasRuns || own.Agreed != 0 && own.Agreed == its.Agreed {
@@ -28,7 +29,7 @@ func (l *Ledger) Lacks(ctx context.Context, r Run, key string, other *Ledger) ([
 	if err != nil {
 		return nil, err
 	}
-	c := comparison{ledger: l, other: other, run: r, key: key, entries: map[string]*Entry{}, oldest: math.MaxInt64}
+	c := comparison{ledger: l, other: other, run: r, key: key, otherKey: otherKey, entries: map[string][]*Entry{}, oldest: math.MaxInt64}
 	c.keys = map[string]bool{}
 	c.addKeys(r)
 	for _, e := range history.Entries {
@@ -60,11 +61,12 @@ func (l *Ledger) Lacks(ctx context.Context, r Run, key string, other *Ledger) ([
 type comparison struct {
 	ledger, other *Ledger
 	run           Run
-	key           string
-	entries       map[string]*Entry // the latest of each run, by ID
-	oldest        int64             // the time of the first run whose rows the output has
-	keys          map[string]bool   // the run's outputs, and those of the entries, which include former addresses
-	replaced      int64             // the time of the latest run that has replaced all rows
+	key, otherKey string
+	entries       map[string][]*Entry // by the ID of their run, the latest last
+	oldest        int64               // the time of the first run whose rows the output has
+	keys          map[string]bool     // the run's outputs, and those of the entries, which include former addresses
+	latest        int64               // likewise of the job's latest run
+	replaced      int64               // the time of the latest run that has replaced all rows
 }
 
 func (c *comparison) add(h *History, e *Entry) {
@@ -75,7 +77,8 @@ func (c *comparison) add(h *History, e *Entry) {
 		c.replaced = max(e.Submitted, e.Repaired)
 	}
 	if e.Job == c.run.Job {
-		c.entries[e.ID()] = e
+		c.entries[e.ID()] = append(c.entries[e.ID()], e)
+		c.latest = max(c.latest, e.Submitted)
 		c.addKeys(e.Run)
 	}
 	if e.Job == c.run.Job && h.Has(e) {
@@ -83,19 +86,23 @@ func (c *comparison) add(h *History, e *Entry) {
 	}
 }
 
-// same returns the output's latest entry of a run of the job, or nil.
-func (c *comparison) same(e *Entry) *Entry {
-	if e.Job != c.run.Job {
-		return nil
+// same returns the output's latest entry of a run of the job, or else of one with that name, or nil.
+func (c *comparison) same(e *Entry) (named *Entry) {
+	for _, own := range slices.Backward(c.entries[e.ID()]) {
+		if own.Job == e.Job && own.Submitted == e.Submitted {
+			return own
+		} else if own.Job == e.Job {
+			named = cmp.Or(named, own)
+		}
 	}
-	return c.entries[e.ID()]
+	return named
 }
 
 func (c *comparison) lacks(e *Entry) (bool, error) {
 	same := c.same(e)
 	_, isSkipped := c.ledger.head.Jobs[e.Job].Skips[e.ID()]
 	switch {
-	case max(e.Submitted, e.Repaired) < c.replaced:
+	case max(e.Submitted, e.Repaired) < c.replaced, c.isForOthers(e):
 		return false, nil
 	case same != nil && same.Submitted != e.Submitted && same.Repaired == e.Repaired && same.Tracked:
 		return c.lacksInput(e) // separate commands have used the name
@@ -106,18 +113,21 @@ func (c *comparison) lacks(e *Entry) (bool, error) {
 	case e.IsUntracked() && (e.Name == "" || e.Job != c.run.Job):
 		return c.lacksAdopted(e)
 	case e.Kind == Full:
-		return c.isOwed(e) && !c.ledger.Manifest.HasLabel(e.Label()), nil
+		return e.Name != "" && !c.ledger.Manifest.HasLabel(e.Label()), nil
 	}
 	return c.lacksInput(e)
 }
 
-// isOwed reports whether a load was for this output too, or would have been if the job had had it. Commands that each
-// have an output of their own, such as one for each customer, owe each other nothing. One with fewer outputs is none of
-// these: an output has moved, and another was added.
-func (c *comparison) isOwed(e *Entry) bool {
-	isForeign := func(key string) bool { return !c.keys[key] }
-	hasOwnOutput := slices.ContainsFunc(e.Outputs, isForeign) && len(e.Outputs) >= len(c.run.Outputs)
-	return e.Name != "" && (slices.Contains(e.Outputs, c.key) || !hasOwnOutput)
+// isForOthers reports whether a named load was neither for this output, nor would have been if the job had had it.
+// Commands that each have an output of their own, such as one for each customer, owe each other nothing.
+func (c *comparison) isForOthers(e *Entry) bool {
+	if e.Kind != Full || e.Name == "" || e.Job != c.run.Job || slices.Contains(e.Outputs, c.key) {
+		return false
+	}
+	hasOwnOutput := slices.ContainsFunc(e.Outputs, func(key string) bool { return !c.keys[key] })
+	hasMovedAndGained := !slices.Contains(e.Outputs, c.otherKey) && len(e.Outputs) < len(c.run.Outputs)
+	beginsPosition := e.Tracked && c.other.head.Jobs[e.Job].Advanced > e.Number
+	return hasOwnOutput && !hasMovedAndGained && !beginsPosition
 }
 
 func (c *comparison) addKeys(r Run) {
@@ -131,7 +141,7 @@ func (c *comparison) lacksInput(e *Entry) (bool, error) {
 	isBehind := func(a plan.Advance) bool {
 		return a.From != a.To && c.ledger.Manifest.Positions[a.Source] != c.other.Manifest.Positions[a.Source]
 	}
-	if slices.ContainsFunc(e.Advances, isBehind) && e.Submitted > c.latest() {
+	if slices.ContainsFunc(e.Advances, isBehind) && e.Submitted > c.latest {
 		return true, nil
 	}
 	p, err := c.ledger.Position(c.run, c.ledger.equivalence(c.run, e.Job))
@@ -162,12 +172,4 @@ func (c *comparison) lacksAdopted(load *Entry) (bool, error) {
 		}
 	}
 	return false, nil
-}
-
-// latest returns the time of the job's latest run in the output.
-func (c *comparison) latest() (submitted int64) {
-	for _, e := range c.entries {
-		submitted = max(submitted, e.Submitted)
-	}
-	return submitted
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
-	"time"
 
 	"fletch/fault"
 	"fletch/internal/base/files/consumed"
@@ -18,6 +17,8 @@ type Proposal struct {
 	Entry
 	// Seen is the number of the latest entry when the try decided what to do, or Unseen.
 	Seen int64 `json:"seen"`
+	// Plain says that the run has neither a name nor a position, and only must not overwrite a later one.
+	Plain bool `json:"plain,omitempty"`
 	// Restores is that of its view.
 	Restores int64 `json:"restores,omitempty"`
 	// Retry says that the run's first try was before that.
@@ -32,7 +33,7 @@ type Proposal struct {
 	Accepts []consumed.Salt `json:"accepts,omitempty"`
 }
 
-// Unseen is Proposal.Seen of a job that has not looked at the ledger, because it has neither a name nor a position.
+// Unseen is Proposal.Seen of a job that has not looked at the ledger, because it commits whatever that says.
 const Unseen = -1
 
 // Encode returns the value of plan.Update.Entry.
@@ -129,7 +130,7 @@ func proposalIn(loc plan.Location) (p *Proposal, err error) {
 
 // admit returns an error if the ledger has gained an entry that would have changed the try's decision.
 func (l *Ledger) admit(ctx context.Context, p *Proposal, keepsPositions bool) error {
-	if p.Seen == Unseen && !p.Replaces {
+	if p.Seen == Unseen {
 		return nil
 	}
 	if p.Tracked && p.missesRestore(l.head.Number, l.head.restores()) {
@@ -137,11 +138,12 @@ func (l *Ledger) admit(ctx context.Context, p *Proposal, keepsPositions bool) er
 			manifest.ErrConflict)
 	}
 	var rival *Entry
-	err := l.eachUnseen(ctx, p, func(e *Entry) {
+	err := l.each(ctx, p.Seen, func(e *Entry) bool {
 		erases := p.Replaces && keepsPositions && e.Kind == Incremental && e.Rows > 0
-		if p.overwritesLater(e) || p.Seen != Unseen && (erases || p.conflictsWith(e)) {
-			rival = cmp.Or(rival, e)
+		if p.overwritesLater(e) || !p.Plain && (erases || p.conflictsWith(e)) {
+			rival = e
 		}
+		return rival == nil
 	})
 	if rival != nil {
 		return fault.Permanentf("%w since this one began (%v), so this one has published nothing: run it again",
@@ -155,23 +157,9 @@ func (p *Proposal) missesRestore(number, restores int64) bool {
 	return p.Seen > number || p.Tracked && p.Restores != restores
 }
 
-// eachUnseen visits the entries that a try has not seen. If it has not looked, these are the ones of the jobs that have
-// begun since. An entry from the future only shows that some clock is wrong.
-func (l *Ledger) eachUnseen(ctx context.Context, p *Proposal, visit func(*Entry)) error {
-	if p.Seen == Unseen && (p.Retry || l.head.Began <= p.Submitted) {
-		return nil
-	}
-	now := time.Now().UnixNano()
-	return l.each(ctx, p.Seen, func(e *Entry) bool {
-		if p.Seen != Unseen || p.Submitted < e.Submitted && e.Submitted <= now {
-			visit(e)
-		}
-		return true
-	})
-}
-
 func (p *Proposal) overwritesLater(e *Entry) bool {
-	return e.Submitted > p.Submitted && (p.Replaces && e.Replaces || p.Upserts && e.Job == p.Job)
+	replaces := p.Replaces && e.Replaces && !p.Rewrites // the sink itself fails a job that has read outdated rows
+	return e.Submitted > p.Submitted && (replaces || p.Upserts && e.Job == p.Job)
 }
 
 func (p *Proposal) conflictsWith(e *Entry) bool {
@@ -211,24 +199,22 @@ func (c *Commit) noteIndex() {
 
 // Overtaken returns the partitions that later runs of the job have replaced.
 func (c *Commit) Overtaken(ctx context.Context) (map[string]bool, error) {
-	if c.proposal == nil {
+	p := c.proposal
+	if p == nil || p.Seen == Unseen || !p.Plain && c.ledger.head.Jobs[p.Job].Submitted <= p.Submitted {
 		return nil, nil
 	}
-	p, partitions := *c.proposal, map[string]bool{}
-	switch {
-	case p.Seen == Unseen:
-	case c.ledger.head.Jobs[p.Job].Submitted <= p.Submitted:
-		return nil, nil
-	case p.Retry || p.Repair != "": // it has seen entries that its first try has not
-		p.Seen = 0
+	partitions, after := map[string]bool{}, p.Seen
+	if p.Retry && !p.Plain || p.Repair != "" {
+		after = 0
 	}
-	err := c.ledger.eachUnseen(ctx, &p, func(e *Entry) {
+	err := c.ledger.each(ctx, after, func(e *Entry) bool {
 		isRedone := p.Repair != "" && e.ID() == p.ID() // a run that was repeated after a restore has a later time
 		for _, f := range e.Files {
 			if e.Job == p.Job && e.Submitted > p.Submitted && f.Replaces != "" && !isRedone {
 				partitions[f.Replaces] = true
 			}
 		}
+		return true
 	})
 	if c.Run.Removal != nil { // the run has these, whatever the clocks say
 		for _, f := range c.Run.Removal.Files {
@@ -304,7 +290,6 @@ func (l *Ledger) add(e Entry, accepts []consumed.Salt) {
 	h := &l.head
 	h.Number++
 	e.Number = h.Number
-	h.Began = max(h.Began, e.Submitted)
 	j := h.Jobs[e.Job]
 	if e.Agreed {
 		j.Restored = 0

@@ -141,8 +141,8 @@ func (p *Position) matchRivalContents(ctx context.Context, files []Input, eviden
 		for i := range matches {
 			if head, err := withRecords(ctx, source, i, matches[i]); err != nil {
 				return err
-			} else if head != "" {
-				evidence[i].Rival = cmp.Or(evidence[i].Rival, r.job)
+			} else if head != "" && evidence[i].Rival == "" {
+				evidence[i].Rival, evidence[i].RivalContent = r.job, true
 			}
 		}
 	}

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"net/url"
@@ -97,6 +98,8 @@ type Run struct {
 	// Sources is a hash of the names of its sources. Outputs has one for each output.
 	Sources string   `json:"sources,omitempty"`
 	Outputs []string `json:"outputs,omitempty"`
+	// CleanSources is Sources for the shortest spelling of the names, if they have another one.
+	CleanSources string `json:"clean_sources,omitempty"`
 }
 
 // OutputKey returns what Run.Outputs has for the key of a sink in the record.
@@ -133,12 +136,16 @@ func (r Run) sharesName(other Run) bool {
 // Repeats reports whether a run is an earlier one of its name again, although its arguments differ. Names are scoped by
 // outputs, so runs that share only some of these may be different ones, such as one for each customer.
 func (r Run) Repeats(earlier Run) bool {
-	return r.HasOutputsOf(earlier) || r.Sources == earlier.Sources && Nested(r.Outputs, earlier.Outputs)
+	return r.HasOutputsOf(earlier) || r.hasSourcesOf(earlier) && Nested(r.Outputs, earlier.Outputs)
+}
+
+func (r Run) hasSourcesOf(other Run) bool {
+	return r.Sources == other.Sources || cmp.Or(r.CleanSources, r.Sources) == cmp.Or(other.CleanSources, other.Sources)
 }
 
 // HasInputOf reports whether two runs have the same sources and flags, apart from spellings and ignored flags.
 func (r Run) HasInputOf(other Run) bool {
-	return r.Sources == other.Sources && other.Flags != nil && len(r.Flags.ChangedSince(other.Flags)) == 0
+	return r.hasSourcesOf(other) && other.Flags != nil && len(r.Flags.ChangedSince(other.Flags)) == 0
 }
 
 // HasOutputsOf reports whether two runs have the same outputs.

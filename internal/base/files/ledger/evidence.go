@@ -29,6 +29,8 @@ type Evidence struct {
 	Load *Entry
 	// Rival is another job that has consumed it, unless that is known to make other rows.
 	Rival string
+	// RivalContent says that it has only consumed a file which this one begins with.
+	RivalContent bool
 
 	followed bool // it is a part of an output that the job has read before, so its content says nothing
 }

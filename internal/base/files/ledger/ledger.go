@@ -40,8 +40,6 @@ type head struct {
 	Format int   `json:"format"`
 	Number int64 `json:"number"` // of the latest entry
 	Rows   int64 `json:"rows"`   // that the entries account for
-	// Began is the latest time at which the run of an entry began.
-	Began int64 `json:"began,omitempty"`
 	// Loaded is the number of the latest entry of the kind Full.
 	Loaded int64 `json:"loaded,omitempty"`
 	// Lost is the first number after the index was lost, and Ahead the first after a restore that it does not reflect.

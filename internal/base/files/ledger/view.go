@@ -92,6 +92,9 @@ func (l *Ledger) View(ctx context.Context, r Run, s Scope) (*View, error) {
 	return v, cmp.Or(l.findSameName(ctx, v, r), l.findRestored(ctx, v, r.Job), l.findLoads(ctx, v, r.Job, s))
 }
 
+// Number returns that of the latest entry.
+func (l *Ledger) Number() int64 { return l.head.Number }
+
 // HasJob reports whether a job has committed to the output.
 func (l *Ledger) HasJob(name string) bool {
 	_, has := l.head.Jobs[name]

@@ -84,12 +84,12 @@ func (d *decider) hasCommit(n *plan.Node, o runs.Output) bool {
 	return d.facts.Committed[o.ID] || slices.Contains(d.ledgerOf(n).Commits, o.ID)
 }
 
-// isOvertaken reports whether a later run of the job has replaced an output. Clocks are compared only if the record
+// isOvertaken reports whether a later run has replaced an output. Clocks are compared only if the record
 // does not order the two.
 func (d *decider) isOvertaken(n *plan.Node) bool {
 	v := d.ledgerOf(n)
 	isNamedRetry := d.own != nil && d.label != ""
-	if !isNamedRetry || !n.Replaces() || !d.facts.Command.OwnsLabel(v.Replacer) {
+	if !isNamedRetry || !n.Replaces() {
 		return false
 	}
 	follows := d.own.Follows[runs.Key(d.graph, n)]
@@ -97,7 +97,7 @@ func (d *decider) isOvertaken(n *plan.Node) bool {
 	case slices.Contains(follows, v.Replacer):
 		return false
 	case v.ReplacerSubmitted == 0: // it has no entry, and so no time
-		return follows != nil
+		return follows != nil && d.facts.Command.OwnsLabel(v.Replacer)
 	}
 	return v.ReplacerSubmitted > d.own.Submitted
 }

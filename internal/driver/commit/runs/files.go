@@ -71,13 +71,16 @@ func nameHash(name string) string {
 	return string(sum[:nameBytes])
 }
 
-func sourceKey(n *plan.Node) string {
+// sourceKey is stored, so it keeps the spelling of absolute patterns.
+func sourceKey(n *plan.Node) string { return spelledKey(n, absolute) }
+
+func spelledKey(n *plan.Node, spell func(pattern string) string) string {
 	if n.Connector != nil {
 		return hash(n.Connector.Name)
 	}
 	text := append(fmt.Append(nil, n.Source.OnlyNew), n.Source.Table...)
 	for _, pattern := range n.Source.Patterns {
-		text = fmt.Appendf(text, " %q", cleaned(absolute(pattern)))
+		text = fmt.Appendf(text, " %q", spell(pattern))
 	}
 	for _, c := range n.Source.Where {
 		text = fmt.Appendf(text, " %x", c.Encode())
@@ -85,15 +88,17 @@ func sourceKey(n *plan.Node) string {
 	return hash(string(text))
 }
 
-// SourceKeys identifies what the sources of a graph are asked to read.
-func SourceKeys(g *plan.Graph) (keys []string) {
+// SourceKeys identifies what the sources of a graph are asked to read. clean is the same for all spellings.
+func SourceKeys(g *plan.Graph) (keys, clean []string) {
 	for i := range g.Nodes {
 		if n := &g.Nodes[i]; n.Listed() {
 			keys = append(keys, sourceKey(n))
+			clean = append(clean, spelledKey(n, func(pattern string) string { return cleaned(absolute(pattern)) }))
 		}
 	}
 	slices.Sort(keys)
-	return slices.Compact(keys)
+	slices.Sort(clean)
+	return slices.Compact(keys), slices.Compact(clean)
 }
 
 // FilesOf returns what the sources of a listed graph read. positions are the job's in its outputs.

@@ -26,10 +26,11 @@ type lister struct {
 	stages []plan.Stage
 	// roots are the nodes at which stages begin. A source that leads to no sink is not among them, and keeps its
 	// position.
-	roots    []*plan.Node
-	ledgers  map[int]*ledger.Ledger // by sink; a job with neither a name nor a position reads none
-	facts    decide.Facts
-	decision decide.Decision
+	roots         []*plan.Node
+	ledgers       map[int]*ledger.Ledger // by sink; a job with neither a name nor a position reads none
+	latestEntries map[int]int64          // by sink: see noteLatestEntry
+	facts         decide.Facts
+	decision      decide.Decision
 
 	marks      map[int]string           // of tables, by source: see exec.TableListing
 	tableFiles map[int][]plan.FileRange // likewise
@@ -112,6 +113,7 @@ func (l *lister) viewLedgers(ctx context.Context) error {
 	for _, s := range f.Sources {
 		roots = append(roots, plan.Root{Job: g.Job, Path: plan.ConnectorRoot + s.Name})
 	}
+	l.latestEntries = map[int]int64{}
 	f.Ledgers, f.KeepsState = map[int]*ledger.View{}, map[int]bool{}
 	for _, n := range g.Sinks() {
 		var err error
@@ -119,6 +121,9 @@ func (l *lister) viewLedgers(ctx context.Context) error {
 			return err
 		}
 		if l.isPlain() || !n.StoresState() {
+			if err := l.noteLatestEntry(ctx, n); err != nil {
+				return err
+			}
 			continue
 		}
 		stored, err := l.openLedger(ctx, n)
@@ -144,6 +149,19 @@ func (l *lister) closeLedgers() (err error) {
 
 // isPlain reports whether the job has neither a name nor a position.
 func (j *Job) isPlain() bool { return !j.Graph.OnlyNew() && !j.Graph.Exclusive() }
+
+// noteLatestEntry lets the commit of a plain job see what has happened since the listing, if it overwrites rows of a
+// table. A directory has its own check.
+func (l *lister) noteLatestEntry(ctx context.Context, n *plan.Node) error {
+	overwrites := n.Replaces() || replacesPartitions(n)
+	if !overwrites || n.WritesFiles() || !l.facts.KeepsState[n.ID] {
+		return nil
+	}
+	return l.withLedger(ctx, n, func(stored *ledger.Ledger) error {
+		l.latestEntries[n.ID] = stored.Number()
+		return nil
+	})
+}
 
 // keepsState reports whether a commit to a sink gets an entry. A plain job gives a database no state, and need not be
 // allowed to read it.
@@ -174,7 +192,8 @@ func (l *lister) compareLedgers(ctx context.Context) error {
 			if other == sink {
 				continue
 			}
-			lacks, err := l.ledgers[sink].Lacks(ctx, l.facts.Command, key, l.ledgers[other])
+			otherKey := runs.OutputKey(l.graph, &l.graph.Nodes[other])
+			lacks, err := l.ledgers[sink].Lacks(ctx, l.facts.Command, key, l.ledgers[other], otherKey)
 			if err != nil {
 				return err
 			}

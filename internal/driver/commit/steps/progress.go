@@ -23,7 +23,11 @@ func commandOf(g *plan.Graph) ledger.Run {
 	if !g.Exclusive() {
 		return r
 	}
-	r.Name, r.Sources = g.Run.ID, shortHash(fmt.Sprint(runs.SourceKeys(g)))
+	keys, clean := runs.SourceKeys(g)
+	r.Name, r.Sources = g.Run.ID, shortHash(fmt.Sprint(keys))
+	if !slices.Equal(keys, clean) {
+		r.CleanSources = shortHash(fmt.Sprint(clean))
+	}
 	for _, n := range runs.Sinks(g) {
 		r.Outputs = append(r.Outputs, runs.OutputKey(g, n))
 	}
@@ -138,6 +142,9 @@ func (l *lister) fillUpdate(u *plan.Update, n *plan.Node, position string) {
 			v.Equivalence.Accept(a)
 		}
 		p.Seen, p.Restores = v.Number, v.Restores
+	}
+	if number, known := l.latestEntries[n.ID]; known {
+		p.Seen, p.Plain = number, true
 	}
 	if p.Tracked && g.OnlyNew() {
 		p.Accepts = v.Equivalence.Salts()

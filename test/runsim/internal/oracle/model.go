@@ -339,7 +339,7 @@ func (m *Model) has(t *Try, s state, want Record) bool {
 		return (r.Record == want || isNewer) && (t.Tracked || r.Run == t.target())
 	}
 	drops := func(x *Try) bool {
-		replaces := x.start > t.since && (x.Rebuilds || x.Redoes == t.target())
+		replaces := x.start > t.since && !x.Doomed && (x.Rebuilds || x.Redoes == t.target())
 		return replaces && !x.Selects(want) || x.Job == t.Job && (!t.repairs() || x.start >= t.since) && x.Drops(want)
 	}
 	return slices.ContainsFunc(s.rows, counts) || slices.ContainsFunc(s.ghosts, counts) || m.anyTry(drops)
