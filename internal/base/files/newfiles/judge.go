@@ -81,7 +81,7 @@ func (c *chooser) judgeFor(f *File, output int) finding {
 		one.doubt, one.was = repeated, e.Repeats
 	case e.Load != nil:
 		one.doubt, one.was = loaded, f.Name
-	case e.Rival != "" && !(f.MayRepeat && e.RivalContent):
+	case e.Rival != "" && (!e.RivalContent || !f.MayRepeat):
 		one.doubt = rival
 	case e.Copied != "":
 		one.doubt = copied
