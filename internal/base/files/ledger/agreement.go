@@ -65,7 +65,7 @@ type comparison struct {
 	entries       map[string][]*Entry // by the ID of their run, the latest last
 	oldest        int64               // the time of the first run whose rows the output has
 	keys          map[string]bool     // the run's outputs, and those of the entries, which include former addresses
-	latest        int64               // likewise of the job's latest run
+	latest        int64               // the time of the job's latest run
 	replaced      int64               // the time of the latest run that has replaced all rows
 }
 
