@@ -142,6 +142,19 @@ func TestUnnamedLoadAfter110(t *testing.T) {
 	}
 }
 
+// TestOnlyLoadedBy110 stops once, because such a load has left no state at all in a table.
+func TestOnlyLoadedBy110(t *testing.T) {
+	for _, output := range []string{"delta", "iceberg"} {
+		p := objectsTo(output)
+		write := func(t *testing.T) {
+			p.deliver(t, 1)
+			name, _ := inputFile(1)
+			p.command("").with(loadVariable + "=" + bucketURL + name).succeed(t)
+		}
+		p.by110("only-loaded", write).Test(t, func(t *testing.T) { p.adopt(t, 1) })
+	}
+}
+
 // TestChainAfter110 continues a job that reads the output of another one. It has to notice a redo of an old run.
 func TestChainAfter110(t *testing.T) {
 	up := objectsTo("store")

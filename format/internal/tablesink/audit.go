@@ -3,7 +3,9 @@ package tablesink
 import (
 	"cmp"
 	"context"
+	"path"
 	"slices"
+	"strings"
 
 	"fletch/engine/exec"
 	"fletch/internal/base/plan"
@@ -33,18 +35,26 @@ func (s *sink) audit(ctx context.Context, key string) ([]byte, plan.Audit, error
 	}
 	s.audited.Store(&audited{key, v, r})
 	a := plan.Audit{StateLost: v.isLost(), Undone: slices.Clone(r.Undone), Revived: slices.Clone(r.Revived)}
-	a.Contents, err = contents(ctx, head)
+	a.Contents, err = v.contents(ctx, head)
 	return v.content, a, err
 }
 
-func contents(ctx context.Context, head Head) (plan.Contents, error) {
+func (v value) contents(ctx context.Context, head Head) (plan.Contents, error) {
 	if head == nil {
 		return plan.NoRecords, nil
 	}
 	if some, err := head.HasFiles(ctx); !some {
 		return plan.NoRecords, err
 	}
-	return plan.SomeRecords, nil
+	if len(v.content) > 0 || v.isLost() {
+		return plan.SomeRecords, nil
+	}
+	// Up to version 1.10, a job with neither a name nor a position stored no value.
+	files, err := head.LiveFiles(ctx)
+	if slices.ContainsFunc(files, func(f LiveFile) bool { return strings.HasPrefix(path.Base(f.Location), filePrefix) }) {
+		return plan.UnrecordedRecords, err
+	}
+	return plan.SomeRecords, err
 }
 
 // restored skips the search of the history if the table has no value that a restore could have outdated.

@@ -61,7 +61,10 @@ type staging struct {
 	stored []byte
 }
 
-func (st *staging) prefix() string { return "fletch-" + st.Token + "-" }
+func (st *staging) prefix() string { return filePrefix + st.Token + "-" }
+
+// filePrefix begins the names of all data files that Fletch writes.
+const filePrefix = "fletch-"
 
 func (st *staging) newName(suffix string) string { return st.prefix() + newToken() + suffix }
 

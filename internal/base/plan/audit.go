@@ -19,7 +19,8 @@ const (
 	UnknownContents Contents = iota
 	NoRecords
 	SomeRecords
-	ReplacedRecords // there are some, but the destination was rebuilt or restored without its stored values
+	ReplacedRecords   // there are some, but the destination was rebuilt or restored without its stored values
+	UnrecordedRecords // jobs have written some without storing a value
 )
 
 // Written is a data file that a commit adds to an output.

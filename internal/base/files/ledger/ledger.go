@@ -52,7 +52,7 @@ type head struct {
 	// Upgraded says that the index has files of format 1. Unanchored says that some of these may be short.
 	Upgraded   bool `json:"upgraded,omitempty"`
 	Unanchored bool `json:"unanchored,omitempty"`
-	// Unrecorded says that a directory has rows of jobs, whose inputs neither the index nor an entry has.
+	// Unrecorded says that the output has rows of jobs, whose inputs neither the index nor an entry has.
 	Unrecorded bool `json:"unrecorded,omitempty"`
 	// Appended is the first number after a job has added rows to a directory with an index, but no entry.
 	Appended int64 `json:"appended,omitempty"`

@@ -38,6 +38,7 @@ func OpenValue(ctx context.Context, name string, value []byte, audit plan.Audit,
 	if l.contents == plan.ReplacedRecords && len(l.Manifest.Commits) > 0 {
 		l.head.Recreated = l.head.Number + 1
 	}
+	l.head.Unrecorded = l.head.Unrecorded || l.contents == plan.UnrecordedRecords
 	return l, l.restore(ctx, audit)
 }
 
