@@ -103,6 +103,9 @@ func (t *trackedFiles) findStale(ctx context.Context) error {
 
 // markUpstreams prepares the marks for the outputs that the job reads. seen says that no rows are stale afterwards.
 func (t *trackedFiles) markUpstreams(ctx context.Context, seen bool) error {
+	for _, p := range t.positions {
+		t.Seen = append(t.Seen, p.CopiedMarks...)
+	}
 	for _, dir := range slices.Sorted(maps.Keys(t.upstream)) {
 		t.Seen = append(t.Seen, ledger.FollowsMark(dir))
 		for _, p := range t.positions {

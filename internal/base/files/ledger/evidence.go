@@ -21,7 +21,7 @@ type Evidence struct {
 	Reader  *Run
 	// Repeats is a consumed file that it begins with, if any.
 	Repeats string
-	// Mixed says that it may be a compaction of both consumed and other parts.
+	// Mixed says that a compaction may have given it, or a consumed part, some rows of the other.
 	Mixed bool
 	// Copied is another output that has rows of this part too, and whose parts are listed as well.
 	Copied string

@@ -30,11 +30,15 @@ func (e *Entry) part(name string) string {
 
 func partMark(part string) consumed.Entry { return mark("part", part) }
 
+// copiedMark says that the position may have the rows of a part from a compaction, whose identity is its value.
+func copiedMark(part string) consumed.Entry { return mark("copied", part) }
+
 // lineage says where the rows of a part come from.
 type lineage struct {
 	Evidence             // about the part itself
 	writer    *Entry     // nil if no entry names it
 	isEmpty   bool       // it has no rows
+	copy      *Entry     // the compaction that has read it; nil if it is listed
 	originals []*lineage // if it is a compacted copy that the position lacks
 }
 
@@ -44,14 +48,15 @@ type tracer struct {
 	upstream *Ledger
 	wanted   map[string]*lineage // by the name of a part in the output
 	holders  map[string]string   // see Trace
+	copies   map[uint32]bool     // the identities of the compactions that it has passed
 }
 
 // Trace adds to the evidence about some files which of them are, or were compacted from, consumed parts of an output.
-// It sets Input.Part. holders has the output of each listed part, and gains those that these were compacted from.
+// It sets Input.Part, and adds to CopiedMarks. holders has the output of each listed part, and gains those that these were compacted from.
 func (p *Position) Trace(
 	ctx context.Context, upstream *Ledger, files []*Input, evidence []*Evidence, holders map[string]string,
 ) error {
-	t := tracer{Position: p, upstream: upstream, wanted: map[string]*lineage{}, holders: holders}
+	t := tracer{Position: p, upstream: upstream, wanted: map[string]*lineage{}, holders: holders, copies: map[uint32]bool{}}
 	lineages := make([]lineage, len(files))
 	for i, f := range files {
 		lineages[i].Evidence = *evidence[i]
@@ -91,6 +96,7 @@ func (t *tracer) visit(ctx context.Context, e *Entry) error {
 	}
 	markOf := func(f plan.Written) consumed.Entry { return partMark(e.part(f.Name)) }
 	answers, err := find(t.Index, found, markOf)
+	err = cmp.Or(err, t.matchCopies(e, found))
 	originals := map[string][]*lineage{} // by directory
 	var copied string
 	if e.Kind == Copy && len(found) > 0 {
@@ -112,6 +118,23 @@ func (t *tracer) visit(ctx context.Context, e *Entry) error {
 			l.originals = originals[dir]
 		}
 		l.Copied = copied
+	}
+	return err
+}
+
+// matchCopies finds the parts of an entry that the position has consumed through a compaction into another directory,
+// which this ledger does not show. It leaves the marks for that in turn.
+func (t *tracer) matchCopies(e *Entry, parts []plan.Written) error {
+	if e.Kind == Copy {
+		t.copies[e.identity()] = true
+	}
+	answers, err := find(t.Index, parts, func(f plan.Written) consumed.Entry { return copiedMark(e.part(f.Name)) })
+	for i, a := range answers {
+		l := t.wanted[parts[i].Name]
+		l.Mixed = a.Found() && !t.copies[a.Value] && parts[i].Rows > 0
+		if l.copy != nil {
+			t.CopiedMarks = append(t.CopiedMarks, copiedMark(e.part(parts[i].Name)).With(l.copy.identity()))
+		}
 	}
 	return err
 }
@@ -149,7 +172,7 @@ func (t *tracer) originalsOf(ctx context.Context, e *Entry, dir string) ([]*line
 		if here.Changed { // a mirror of the output has other versions
 			here = Evidence{}
 		}
-		originals[i] = &lineage{Evidence: cmp.Or(asRead, here)}
+		originals[i] = &lineage{Evidence: cmp.Or(asRead, here), copy: e}
 		if !originals[i].Consumed {
 			t.wanted[name] = originals[i]
 		}

@@ -18,6 +18,8 @@ type Position struct {
 	Extends bool
 	Damage  error
 	IsNew   bool // the job has not written to the output yet
+	// CopiedMarks is what a commit adds to the index for the compacted parts that Trace has found.
+	CopiedMarks []consumed.Entry
 
 	ledger      *Ledger
 	run         Run

@@ -15,7 +15,7 @@ const (
 	otherArguments       // it was consumed under these
 	loadedAgain          // it is consumed, and the run is a load
 	changed
-	mixed       // it was compacted from consumed and other parts
+	mixed       // a compaction has put rows of it and of consumed parts together
 	stale       // it replaces a consumed part
 	repeated    // it begins with a consumed file
 	repeatedNew // or with another new one

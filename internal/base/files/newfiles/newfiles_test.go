@@ -179,7 +179,7 @@ func TestStopDescribesEachKindOnce(t *testing.T) {
 		t.Fatalf("got %v, want a stop", err)
 	}
 	const others = "likewise /in/1, /in/2, /in/4 and 1 more"
-	for _, want := range []string{"/in/a has changed", others, "/in/0 begins with", "job other", "/in/6 was compacted"} {
+	for _, want := range []string{"/in/a has changed", others, "/in/0 begins with", "job other", "/in/6 may have some rows"} {
 		if strings.Count(err.Error(), want) != 1 {
 			t.Errorf("%q should have %q once", err, want)
 		}

@@ -101,7 +101,7 @@ func (c *chooser) explain(f finding, readers []ledger.Run) (why, advice string) 
 	case changed:
 		return fmt.Sprintf("has changed since output %s consumed it", f.output), c.changedAdvice(readers)
 	case mixed:
-		return fmt.Sprintf("was compacted from parts of which %s may have consumed only some", f.output),
+		return fmt.Sprintf("may have some rows that %s has consumed, because of a compaction", f.output),
 			c.startOver() + "; or run the job once with --adopt, which loses the unread rows of such files; " +
 				"or once with --reread, which appends their other rows a second time"
 	case repeated:
