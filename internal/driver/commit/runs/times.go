@@ -21,9 +21,11 @@ type runTimes struct {
 }
 
 type runTime struct {
-	Run       string `json:"run"`             // a hash of its name and its arguments
-	Flags     string `json:"flags,omitempty"` // likewise of its flags, which other spellings of its command share
-	Submitted int64  `json:"submitted"`       // as in plan.Graph
+	Run       string `json:"run"`       // a hash of its name and its arguments
+	Submitted int64  `json:"submitted"` // as in plan.Graph
+	// Name is a hash of its name alone. With Flags, it finds the run under other spellings of its command.
+	Name  string     `json:"name,omitempty"`
+	Flags plan.Flags `json:"flags,omitempty"`
 }
 
 const (
@@ -74,12 +76,10 @@ func firstTime(ctx context.Context, g *plan.Graph, readOnly bool) (int64, error)
 		return 0, fmt.Errorf("%w in %s: give them up with fletch runs abandon, without --id, and repeat no earlier "+
 			"run: %w", errTimesDamaged, folder, err)
 	}
-	own := runTime{
-		Run:       hash(g.Run.ID + "/" + g.Args),
-		Flags:     hash(fmt.Sprintf("%s/%x", g.Run.ID, g.Flags.Digest())),
-		Submitted: g.Submitted,
+	own := runTime{Run: hash(g.Run.ID + "/" + g.Args), Submitted: g.Submitted, Name: hash(g.Run.ID), Flags: g.Flags}
+	isOwn := func(r runTime) bool {
+		return r.Run == own.Run || r.Name == own.Name && len(own.Flags.ChangedSince(r.Flags)) == 0
 	}
-	isOwn := func(r runTime) bool { return r.Run == own.Run || r.Flags == own.Flags }
 	switch i := slices.IndexFunc(times.Runs, isOwn); {
 	case i < 0:
 		times.Runs = append(times.Runs, own)
