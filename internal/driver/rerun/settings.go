@@ -17,6 +17,9 @@ func Configure(g *plan.Graph, run plan.RunSpec, overwrite bool) (err error) {
 		run.Finishes = try.Finishes
 	}
 	g.Run = &run
+	if run.Finishes && (run.Redo || run.Rebuild) { // the flag of a repair gives up rows, and says nothing about other runs
+		g.Adopt = false
+	}
 	if overwrite || run.Redo && !run.Finishes {
 		g.ReplaceOutputs()
 	}
