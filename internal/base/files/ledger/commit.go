@@ -197,20 +197,21 @@ func (c *Commit) noteIndex() {
 	}
 }
 
-// Overtaken returns the partitions that later runs of the job have replaced.
+// Overtaken returns the partitions that later runs have replaced: those of the job, and any that overlap with this one.
 func (c *Commit) Overtaken(ctx context.Context) (map[string]bool, error) {
 	p := c.proposal
-	if p == nil || p.Seen == Unseen || !p.Plain && c.ledger.head.Jobs[p.Job].Submitted <= p.Submitted {
+	if p == nil || p.Seen == Unseen {
 		return nil, nil
 	}
 	partitions, after := map[string]bool{}, p.Seen
-	if p.Retry && !p.Plain || p.Repair != "" {
+	if isLate := c.ledger.head.Jobs[p.Job].Submitted > p.Submitted; isLate && (p.Retry && !p.Plain || p.Repair != "") {
 		after = 0
 	}
 	err := c.ledger.each(ctx, after, func(e *Entry) bool {
 		isRedone := p.Repair != "" && e.ID() == p.ID() // a run that was repeated after a restore has a later time
+		overlaps := e.Number > p.Seen && !e.Rewrites
 		for _, f := range e.Files {
-			if e.Job == p.Job && e.Submitted > p.Submitted && f.Replaces != "" && !isRedone {
+			if (e.Job == p.Job || overlaps) && e.Submitted > p.Submitted && f.Replaces != "" && !isRedone {
 				partitions[f.Replaces] = true
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"hash/crc32"
 	"slices"
 	"strings"
 
@@ -52,7 +53,14 @@ func (l *Ledger) restore(ctx context.Context, audit plan.Audit) error {
 	return cmp.Or(l.rewriteIndex(&change), l.head.encode(&l.Manifest.State))
 }
 
-func (h *head) restores() int64 { return int64(len(h.Undone)) + h.Ahead }
+// restores returns a value that changes with the set of undone commits. It is zero if there are none.
+func (h *head) restores() int64 {
+	sum := h.Ahead
+	for commit := range h.Undone {
+		sum += int64(crc32.ChecksumIEEE([]byte(commit)))
+	}
+	return sum
+}
 
 func among(entries []*Entry, commits []string) []*Entry {
 	return slices.DeleteFunc(slices.Clone(entries), func(e *Entry) bool { return !slices.Contains(commits, e.Commit) })
