@@ -80,9 +80,12 @@ func (c *chooser) newParts(o *Output, u *ledger.Upstream, redo *ledger.Entry) ([
 		_, listed := c.listed[name]
 		return !listed || slices.ContainsFunc(c.readings[o].ByName[name], (*ledger.Reading).IsRead)
 	})
+	isReplaced := func(in ledger.Input) bool {
+		isBeside := func(part string) bool { return path.Dir(part) == path.Dir(in.Name) }
+		return u.Replacement(in.Name) == redo && slices.ContainsFunc(parts, isBeside)
+	}
 	for _, r := range c.readings[o].All {
-		isBeside := func(part string) bool { return path.Dir(part) == path.Dir(r.Name) }
-		if r.IsRead() && c.isOther(o, r) && u.Replacement(r.Name) == redo && slices.ContainsFunc(parts, isBeside) {
+		if r.IsRead() && c.isOther(o, r) && slices.ContainsFunc(r.Names, isReplaced) {
 			return nil, c.Refuse("run %s has also read what the redo of %v has replaced", r.Entry.ID(), redo.Run)
 		}
 	}
