@@ -59,7 +59,7 @@ var planted = []file{
 		{"an abandoned run stays staged", `«a.discard(ctx, n, left.ID)»`, "nil", scripts},
 	}},
 	{"internal/driver/commit/decide/ledgers.go", []safeguard{
-		{"an output lags", `; «len(lacks) > 0» {`, "false", simulator},
+		{"an output lags", `if «len(lacks) > 0» {`, "false", simulator},
 		{"a restore has undone a load", `; «len(undone) > 0» {`, "false", scripts},
 		{"a late retry upserts", `if «d.Retries» && Upserts`, "false", scripts},
 	}},

@@ -154,7 +154,8 @@ func (c *comparison) lacksInput(e *Entry) (bool, error) {
 	return slices.ContainsFunc(answers, lacksVersion), err
 }
 
-// lacksAdopted reports whether the job has adopted files of a load only in the other output.
+// lacksAdopted reports whether the job has adopted files of a load only in the other output. It has done so for all files
+// of its own loads before a tracked run, whatever their names were by then.
 func (c *comparison) lacksAdopted(load *Entry) (bool, error) {
 	var has [2][]bool
 	for i, l := range []*Ledger{c.ledger, c.other} {
@@ -166,8 +167,9 @@ func (c *comparison) lacksAdopted(load *Entry) (bool, error) {
 			return false, err
 		}
 	}
+	isPassed := load.Job == c.run.Job && load.Number < c.other.head.Jobs[load.Job].Checked
 	for i, in := range load.Inputs {
-		if in.Size > 0 && has[1][i] && !has[0][i] {
+		if in.Size > 0 && (isPassed || has[1][i]) && !has[0][i] {
 			return true, nil
 		}
 	}

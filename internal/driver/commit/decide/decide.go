@@ -99,6 +99,7 @@ type Decision struct {
 	Admitted bool
 	Retries  bool // the record has the run
 	Partial  bool // and the job keeps some outputs that an earlier try has staged or published
+	Lags     bool // one that it does not compute lacks another run, so it does not leave them in agreement
 	// Pinned is what the first try has listed, unless the job reads all that is there now.
 	Pinned runs.Files
 	Ranges map[int]Range // by source, of Facts.Sources

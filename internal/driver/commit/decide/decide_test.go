@@ -45,9 +45,10 @@ func newWorld(t *testing.T, outputs ...string) *world {
 	g.Nodes = make([]plan.Node, 0, 8) // the facts point to them
 	w := &world{decide.Facts{Graph: g, Record: "the record", Ledgers: map[int]*ledger.View{}}}
 	w.KeepsState = map[int]bool{}
-	w.Command = ledger.Run{Job: g.Job, Args: g.Args, Sources: "sources", Outputs: outputs}
+	w.Command = ledger.Run{Job: g.Job, Args: g.Args, Sources: "sources"}
 	for _, path := range outputs {
 		n := w.add(plan.Node{Kind: plan.Sink, Sink: &plan.Location{Path: path, Mode: plan.Append}})
+		w.Command.Outputs = append(w.Command.Outputs, runs.OutputKey(g, n))
 		w.KeepsState[n.ID] = true
 		w.Ledgers[n.ID] = emptyView(t, path, w.Command)
 	}

@@ -9,10 +9,14 @@ import (
 	"fletch/internal/base/files/newfiles"
 	"fletch/internal/base/plan"
 	"fletch/internal/base/text/units"
+	"fletch/internal/driver/commit/runs"
 )
 
 // checkLedgers stops the job if an output that it computes disagrees with its ledger or with another output.
 func (d *decider) checkLedgers() error {
+	if err := d.checkSkipped(); err != nil {
+		return err
+	}
 	for _, n := range d.having(Compute) {
 		v := d.facts.Ledgers[n.ID]
 		if v == nil || n.Replaces() {
@@ -33,6 +37,28 @@ func (d *decider) checkLedgers() error {
 	return nil
 }
 
+// checkSkipped stops the job if an output that it skips lacks rows which another one has, unless an unfinished commit may
+// explain that. The stop can't offer --adopt, because only a commit records that.
+func (d *decider) checkSkipped() error {
+	isCommitting := slices.ContainsFunc(d.facts.Runs, (*runs.Run).IsPending)
+	for _, n := range d.having(Skip) {
+		missing := slices.DeleteFunc(slices.Clone(d.ledgerOf(n).Lacks), func(e *ledger.Entry) bool {
+			return d.spec.Finishes || isCommitting && e.ID() != d.spec.ID
+		})
+		if len(missing) > 0 {
+			return fault.Stopf("%s: %s; or remove that output from the job", describeLack(n, missing), d.catchUp(missing))
+		}
+	}
+	d.Lags = slices.ContainsFunc(d.graph.Sinks(), func(n *plan.Node) bool {
+		return d.Actions[n.ID] != Compute && len(d.lacked(d.ledgerOf(n))) > 0
+	})
+	return nil
+}
+
+func describeLack(n *plan.Node, lacks []*ledger.Entry) string {
+	return fmt.Sprintf("%s lacks the rows of %s, which another output has", n.Sink.Path, describeRuns(lacks))
+}
+
 // disagree stops the job because an output may lack rows that count as written, unless the user has accepted that.
 func (d *decider) disagree(cause, advice string) {
 	if d.graph.Adopt {
@@ -46,9 +72,12 @@ const adoptAdvice = "; or run the job once with --adopt, after which any missing
 
 // checkRuns looks for runs that an output lacks.
 func (d *decider) checkRuns(n *plan.Node, v *ledger.View) {
-	if lacks := d.lacked(v); len(lacks) > 0 {
-		d.disagree(fmt.Sprintf("%s lacks the rows of %s, which another output has", n.Sink.Path, describeRuns(lacks)),
-			d.catchUp(lacks)+"; "+newfiles.AdoptLagAdvice)
+	lacks := d.lacked(v)
+	if len(lacks) == 0 && Tracks(d.graph, n) && d.hasSucceededElsewhere() {
+		lacks = []*ledger.Entry{{Run: d.facts.Command}}
+	}
+	if len(lacks) > 0 {
+		d.disagree(describeLack(n, lacks), d.catchUp(lacks)+"; "+newfiles.AdoptLagAdvice)
 	} else if undone := d.undoneLoads(v); len(undone) > 0 {
 		d.disagree(fmt.Sprintf("a restore of %s has undone %s", n.Sink.Path, describeRuns(undone)),
 			d.catchUp(undone)+adoptAdvice)
@@ -56,6 +85,13 @@ func (d *decider) checkRuns(n *plan.Node, v *ledger.View) {
 		cause := fmt.Sprintf("%s lacks the rows of runs that were abandoned (%s)", n.Sink.Path, units.List(v.Skips, 3))
 		d.disagree(cause, newfiles.RebuildAdvice+adoptAdvice)
 	}
+}
+
+// hasSucceededElsewhere reports whether an output has the run, and no record says what that has read. One that each run
+// replaces also has the names of failed runs.
+func (d *decider) hasSucceededElsewhere() bool {
+	has := func(n *plan.Node) bool { return !n.Replaces() && d.hasRun(n, runs.Output{State: runs.Begun}) }
+	return !d.Partial && slices.ContainsFunc(d.having(Skip), has)
 }
 
 // checkPosition looks for changes that may have left an output's rows older than its position.

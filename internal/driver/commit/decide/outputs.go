@@ -74,7 +74,7 @@ func (d *decider) hasRun(n *plan.Node, o runs.Output) bool {
 // isOwnRun reports whether an entry of the run's name is of the same command, apart from spellings and ignored flags.
 func (d *decider) isOwnRun(e ledger.Entry) bool {
 	c := d.facts.Command
-	return c.HasInputOf(e.Run) && c.HasOutputsOf(e.Run) && !d.spec.Finishes
+	return c.HasInputOf(e.Run) && ledger.Nested(c.Outputs, e.Outputs) && !d.spec.Finishes
 }
 
 // mayHaveForgotten reports whether an output may no longer know the run's commit. Only names are kept for good.

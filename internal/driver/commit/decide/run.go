@@ -138,28 +138,36 @@ func (d *decider) checkName() error {
 	return d.checkRepeated()
 }
 
-// wouldOverwrite reports whether the job would replace an output that has had the run from another command with the same
-// outputs, or in which a run of another name has followed one of this name.
+// wouldOverwrite reports whether the job would replace an output that may have had the run from another command, or in
+// which a run of another name has followed one of this name.
 func (d *decider) wouldOverwrite(n *plan.Node) bool {
 	v := d.ledgerOf(n)
-	isSame := func(e ledger.Entry) bool { return d.facts.Command.HasOutputsOf(e.Run) }
 	isFollowed := len(v.SameName) > 0 && path.Dir(v.Replacer) != path.Dir(d.label)
-	return n.Replaces() && (isFollowed || slices.ContainsFunc(v.SameName, isSame))
+	return n.Replaces() && (isFollowed || d.mayBeRepeatedIn(n))
 }
 
 // checkRepeated returns an error if the job would compute an output that has the run from another command.
 func (d *decider) checkRepeated() error {
 	computed := d.having(Compute)
-	i := slices.IndexFunc(computed, d.isRepeatedIn)
+	i := slices.IndexFunc(computed, d.mayBeRepeatedIn)
 	if i < 0 {
 		return nil
 	}
-	lacking := slices.DeleteFunc(slices.Clone(computed), d.isRepeatedIn)
+	lacking := slices.DeleteFunc(slices.Clone(computed), d.mayBeRepeatedIn)
 	if len(lacking) == 0 {
 		return d.otherArguments()
 	}
 	return fault.Stopf("run %s had other arguments, and %s already has its rows: add --redo to write them to %s too",
 		d.spec.ID, computed[i].Sink.Path, Paths(lacking))
+}
+
+// mayBeRepeatedIn reports whether an output has had the run from a command with other arguments. Once it has moved, its
+// entries no longer show whether that command had an output of its own.
+func (d *decider) mayBeRepeatedIn(n *plan.Node) bool {
+	return slices.ContainsFunc(d.ledgerOf(n).SameName, func(e ledger.Entry) bool {
+		hasMoved := len(e.Outputs) > 0 && !slices.Contains(e.Outputs, runs.OutputKey(d.graph, n))
+		return hasMoved || d.facts.Command.Repeats(e.Run)
+	})
 }
 
 // isRepeatedIn reports whether an output has the rows of the run from a command with other arguments.
@@ -178,7 +186,7 @@ func (d *decider) continueRun() error {
 	}
 	sameArguments := own.Args == g.Args
 	readsStdin := slices.ContainsFunc(g.Nodes, func(n plan.Node) bool { return n.ReadsStdin() })
-	hasInput := sameArguments && !readsStdin
+	hasInput := sameArguments && own.Incremental == g.OnlyNew() && !readsStdin
 	if d.spec.Finishes && d.computes() && !hasInput {
 		return fault.Stopf("%v, of %s, has lost what it had staged, and only its own command has the arguments and "+
 			"the input to compute that again: repeat it first; or %s", own, d.age(own), abandonAdvice(own))

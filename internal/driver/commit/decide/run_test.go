@@ -90,14 +90,19 @@ func TestUnnamedRun(t *testing.T) {
 }
 
 func TestNameWithOtherArguments(t *testing.T) {
+	a := newWorld(t, "/a").Command.Outputs[0]
 	check(t, []scenario{{
 		name:  "one more output",
-		given: given(named, sameName(0, ledger.Run{Sources: "sources", Outputs: []string{"/a"}})),
+		given: given(named, sameName(0, ledger.Run{Sources: "sources", Outputs: []string{a}})),
 		stops: "add --redo to write them to /b too",
 	}, {
 		name:  "another customer",
-		given: given(named, sameName(0, ledger.Run{Sources: "others", Outputs: []string{"/a", "/c"}})),
+		given: given(named, sameName(0, ledger.Run{Sources: "others", Outputs: []string{a, "c"}})),
 		want:  "compute, compute",
+	}, {
+		name:  "an output that has moved",
+		given: given(named, sameName(0, ledger.Run{Sources: "others", Outputs: []string{"former", "c"}})),
+		stops: "add --redo to write them to /b too",
 	}, {
 		name:  "without an entry in one output",
 		given: given(named, sameName(0, ledger.Run{})),

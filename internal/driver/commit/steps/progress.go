@@ -158,7 +158,7 @@ func (l *lister) entry(n *plan.Node) ledger.Entry {
 	e := ledger.Entry{Commit: l.outputID(n), Run: l.facts.Command, Kind: l.kind(), Revisions: l.applied}
 	e.Tracked = decide.Tracks(g, n)
 	e.Repair = g.Repair()
-	e.Agreed = l.facts.Ledgers[n.ID] != nil && e.Repair != plan.Redo && e.Kind != ledger.Copy
+	e.Agreed = l.facts.Ledgers[n.ID] != nil && e.Repair != plan.Redo && e.Kind != ledger.Copy && !d.Lags
 	if e.Repair != "" {
 		e.Repaired, e.Redoes = l.facts.Now.UnixNano(), d.Target.Commits(n.ID)
 	}
