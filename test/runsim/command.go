@@ -214,7 +214,8 @@ func (w *world) describe(c *command, j *job) oracle.Command {
 	if w.setup.Has("checkpoint") { // it may have the rows of an earlier try's code
 		d.Code = c.code
 	}
-	if d.Tracked && !w.setup.Has("fresh") {
+	hasOwnOutput := w.setup.Has("fresh") || !j.onlyNew && w.happened("empty-move") // nothing shows that it has moved
+	if d.Tracked && !hasOwnOutput {
 		d.Series = fmt.Sprint(c.job, j.renamed)
 	}
 	if j.upstream != nil {

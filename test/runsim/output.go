@@ -134,6 +134,9 @@ func (w *world) restore(o *output) {
 
 // relocate moves an output with its state, and gives the job the new address.
 func (w *world) relocate(o *output) {
+	if len(o.rows()) == 0 {
+		w.facts = append(w.facts, "empty-move")
+	}
 	o.Move(fmt.Sprintf("out%d/%s", w.processes, o.name))
 	o.restore = nil
 }

@@ -252,7 +252,8 @@ func (p *process) Ended(killed bool) {
 		w.lastStop = p.err.Error()
 		w.report(w.model.Stop(p.try))
 	case p.computed:
-		p.try.Doomed = p.job.options.Has("bug")
+		mayResume := func(other *command) bool { return other.alive > 0 && w.setup.Has("resume") } // and take its time
+		p.try.Doomed = p.job.options.Has("bug") && !slices.ContainsFunc(w.commands, mayResume)
 		if p.number == w.processes {
 			w.resumable = c
 		}

@@ -254,8 +254,9 @@ func (w *world) rewrite(script.Event) {
 // that is in its directory, so it gets the copy in the next night's.
 func (w *world) copyFile(e script.Event) {
 	original := w.supplier.newest()
-	mayComeFirst := e.Has("longer") && w.setup.Has("daily") && !w.isConsumed(original)
-	if len(original.records) == 0 || original.torn || original.changed || w.happened(load, refresh) || mayComeFirst {
+	// The outputs may have, or later get, some of its records from a file with other content.
+	mayDiffer := (e.Has("longer") || w.happened("rewrite")) && w.setup.Has("daily") && !w.isConsumed(original)
+	if len(original.records) == 0 || original.torn || original.changed || w.happened(load, refresh) || mayDiffer {
 		w.skip()
 		return
 	}

@@ -68,7 +68,10 @@ func (d *Database) Insert(r Row) { d.rows = append(d.rows, taggedRow{Row: r}) }
 func (d *Database) Remove() { *d = *NewDatabase(d.name) }
 
 // Truncate deletes all rows.
-func (d *Database) Truncate() { d.rows = nil }
+func (d *Database) Truncate() {
+	d.rows = nil
+	clear(d.upserted) // so that a redo brings back no key, as in PostgreSQL
+}
 
 // Backup implements Output.
 func (d *Database) Backup() (restore func()) {

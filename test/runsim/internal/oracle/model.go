@@ -72,6 +72,11 @@ type state struct {
 	rows, ghosts []Row    // ghosts count as written, but were deleted or upserted over
 	undone       []Row    // rows that a table's own restore has taken back
 	succeeded    []string // runs, each with its outputs
+	since        int
+}
+
+func (s state) hasHad(run string, t *Try) bool {
+	return slices.Contains(s.succeeded, fmt.Sprint(run, t.Outputs))
 }
 
 // offer says since when a source has had a record. It still has it if the other fields are zero.
@@ -115,7 +120,7 @@ func (m *Model) Set(name string, rows []Row, ofTheRest int) {
 	if ofTheRest == Waived {
 		p.ghosts = slices.Concat(p.ghosts, minus(p.rows, rows))
 	}
-	p.rows = rows
+	p.rows, p.since = rows, now
 	p.history = append(p.history, p.state)
 }
 
@@ -138,7 +143,9 @@ func (m *Model) Revert(name string, rows []Row, byPowerCut bool) *Violation {
 			continue
 		}
 		if !byPowerCut {
-			s, p.reset = state{rows, s.ghosts, slices.Concat(p.undone, minus(p.rows, rows)), nil}, m.tick()
+			isLater := func(r Row) bool { return p.landed[r.Stamp] > s.since } // unlike what a revived rebuild has removed
+			s.undone = slices.Concat(s.undone, filter(slices.Concat(p.undone, p.rows), isLater))
+			s.succeeded, p.reset = nil, m.tick()
 		}
 		p.state = s
 		m.Set(name, rows, Withdrawn)
@@ -216,7 +223,7 @@ func (m *Model) Observe(name string, rows []Row) *Violation {
 			continue
 		}
 		isUnread := func(u Row) bool { return !hasFile(added, u.File) }
-		next := state{rows, p.ghosts, filter(p.undone, isUnread), p.succeeded}
+		next := state{rows, p.ghosts, filter(p.undone, isUnread), p.succeeded, 0}
 		if t.Rebuilds || t.ReplacesAll[name] {
 			next.ghosts, next.undone = nil, nil
 		}
@@ -239,7 +246,9 @@ func (m *Model) adds(t *Try, name string, next state, added []Row) *Violation {
 		copies := count(added, r.ID)
 		isUpserted := t.Upserts && (r.ID == 0 || !t.Incremental || count(p.rows, r.ID) > 0)
 		if t.Tracked && !isUpserted {
-			copies += count(kept, r.ID) + count(next.ghosts, r.ID)
+			hasRun := p.hasHad(t.target(), t) || hasFile(minus(p.rows, kept), r.File)
+			isAnsweredFor := func(k Row) bool { return !t.isRedone || k.File == r.File && (m.tries[k.Try].Tracked || !hasRun) }
+			copies += count(filter(slices.Concat(kept, next.ghosts), isAnsweredFor), r.ID)
 		}
 		switch {
 		case source.offers[r.Record].from == 0 || !t.Selects(r.Record):
@@ -248,7 +257,7 @@ func (m *Model) adds(t *Try, name string, next state, added []Row) *Violation {
 			return violation("torn", name, r.Record)
 		case copies > max(source.copies[r.ID], count(p.rows, r.ID)):
 			return violation("doubled", name, r.Record)
-		case !t.repairs() && slices.Contains(p.succeeded, fmt.Sprint(t.Run, t.Outputs)):
+		case !t.repairs() && (t.Named || !t.Incremental) && p.hasHad(t.Run, t):
 			return violation("repeated", name, r.Record)
 		}
 	}
@@ -294,7 +303,8 @@ func (m *Model) isLate(t *Try, r Row, overlooks bool) bool {
 // Stop checks a try that has stopped.
 func (m *Model) Stop(t *Try) *Violation {
 	t.Doomed = true
-	isRetry := m.anyTry(func(x *Try) bool { return x != t && x.Run == t.Run && x.computed > 0 })
+	isUnfinished := func(x *Try) bool { return x.Run == t.Redoes && !m.place(t.Outputs[0]).hasHad(x.Run, x) }
+	isRetry := m.anyTry(func(x *Try) bool { return x != t && (x.Run == t.Run || isUnfinished(x)) && x.computed > 0 })
 	isOwn := func(r Row) bool { return r.Try == t.Number && r.Run == t.target() }
 	if slices.ContainsFunc(m.rowsOf(t), isOwn) && !isRetry {
 		return &Violation{"late", "the command stops after it has changed an output"}
@@ -308,6 +318,11 @@ func (m *Model) Stop(t *Try) *Violation {
 func (m *Model) Succeed(t *Try) *Violation {
 	for _, name := range t.Outputs {
 		p := m.place(name)
+		for r, o := range m.place(t.Source).offers {
+			if o.fate == 0 && t.Selects(r) && t.Drops(r) { // no commit shows that it has read the file again
+				p.undone = filter(p.undone, func(u Row) bool { return u.File != r.File })
+			}
+		}
 		if v := cmp.Or(m.missing(t, name, p.state, nil), m.outdated(t, name), m.lagging(t, name)); v != nil {
 			return v
 		}
@@ -335,11 +350,12 @@ func (m *Model) missing(t *Try, name string, s state, removed []Row) *Violation 
 // has reports whether an output has the job's result for a record: a row, or none by some code or a later repair.
 func (m *Model) has(t *Try, s state, want Record) bool {
 	counts := func(r Row) bool {
-		isNewer := t.Upserts && r.ID == want.ID && r.File > want.File
+		followsRedone := func(x *Try) bool { return t.isRedone && x.Run == r.Run && x.start > m.first[t.target()].start }
+		isNewer := t.Upserts && r.ID == want.ID && (r.File > want.File || r.Run != t.target() && m.anyTry(followsRedone))
 		return (r.Record == want || isNewer) && (t.Tracked || r.Run == t.target())
 	}
 	drops := func(x *Try) bool {
-		replaces := x.start > t.since && !x.Doomed && (x.Rebuilds || x.Redoes == t.target())
+		replaces := x.start > t.since && !x.Doomed && (x.Rebuilds || x.GivesUp || x.Redoes == t.target())
 		return replaces && !x.Selects(want) || x.Job == t.Job && (!t.repairs() || x.start >= t.since) && x.Drops(want)
 	}
 	return slices.ContainsFunc(s.rows, counts) || slices.ContainsFunc(s.ghosts, counts) || m.anyTry(drops)
