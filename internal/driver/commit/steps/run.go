@@ -1,6 +1,7 @@
 package steps
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -129,12 +130,21 @@ func (r *run) claim(ctx context.Context) error {
 		return r.unlessOptional(err)
 	}
 	failpoint.Pass(failpoint.RunClaimed)
+	var outdated error
 	for _, o := range left {
-		if err := r.discard(ctx, r.sinkOf(o), o.ID); err != nil {
+		var state runs.State
+		if n := r.sinkOf(o); n.WritesFiles() && o.State == runs.Begun { // it may be an abandoned commit that had begun
+			state, err = r.fence(ctx, n, o.ID)
+		} else {
+			err = r.discard(ctx, n, o.ID)
+		}
+		if err != nil {
 			return fmt.Errorf("remove what an earlier try has staged: %w", err)
+		} else if state == runs.Published {
+			outdated = runs.ErrOutdated
 		}
 	}
-	return r.record.Forget(ctx, left)
+	return cmp.Or(r.record.Forget(ctx, left), outdated)
 }
 
 // fence removes what is staged in an output of files under an ID, and returns its state, which is then final.
