@@ -55,12 +55,11 @@ func (t *trackedFiles) examineDeferred(ctx context.Context) error {
 }
 
 // gather asks each position about the names of the files, then about the parts among them, and then about contents.
-func (t *trackedFiles) gather(ctx context.Context) error {
+func (t *trackedFiles) gather(ctx context.Context) (err error) {
 	if err := t.fingerprint(ctx); err != nil {
 		return err
 	}
-	parts, err := t.findParts(ctx)
-	if err != nil {
+	if t.parts, err = t.findParts(ctx); err != nil {
 		return err
 	}
 	for k, p := range t.positions {
@@ -68,7 +67,7 @@ func (t *trackedFiles) gather(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := t.trace(ctx, p, parts, evidence); err != nil {
+		if err := t.trace(ctx, p, evidence); err != nil {
 			return err
 		}
 		if err := p.Compare(ctx, t.inputs(), evidence, t); err != nil {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"fletch/internal/base/files/consumed"
 	"fletch/internal/base/files/ledger"
 	"fletch/internal/base/files/listing"
 	"fletch/internal/base/plan"
@@ -72,7 +73,18 @@ func (l *Listing) Narrow(ctx context.Context, recorded map[string]ledger.Input) 
 	}
 	rebuilds := t.scope.Repair == plan.Rebuild
 	for i := 0; rebuilds && i < len(t.positions); i++ {
-		t.positions[i].Extends = false
+		if err := t.restart(ctx, t.positions[i]); err != nil {
+			return err
+		}
 	}
 	return t.markUpstreams(ctx, rebuilds)
+}
+
+// restart makes a position begin a new index. That needs the marks of the copies which the old one has consumed.
+func (t *trackedFiles) restart(ctx context.Context, p *ledger.Position) error {
+	empty := *p
+	empty.Index, empty.CopiedMarks = new(consumed.List), nil
+	err := t.trace(ctx, &empty, make([]ledger.Evidence, len(t.Files)))
+	p.Extends, p.CopiedMarks = false, empty.CopiedMarks
+	return err
 }

@@ -21,6 +21,7 @@ type trackedFiles struct {
 	sources   []*listedSource
 	positions []*ledger.Position        // by output
 	upstream  map[string]*ledger.Ledger // of the directories that may have the files as parts
+	parts     map[string][]int          // the files that are, by directory
 
 	// mayBeEmpty says that the run is a named load that replaces no output, so a night without files loses no rows.
 	mayBeEmpty bool
@@ -225,6 +226,9 @@ func (t *trackedFiles) record(g *plan.Graph, chosen newfiles.Result) {
 	}
 	change := t.positions[0].Change()
 	change.Entries = chosen.Entries(t.Facts)
+	for i := 0; len(change.Entries) > 0 && i < len(t.positions); i++ {
+		change.Entries = append(change.Entries, t.positions[i].CopiedMarks...)
+	}
 	// Records of a connector or a table may come before the first file. Without an empty list, the next run would take
 	// them for those of files.
 	begins := slices.ContainsFunc(t.Outputs, func(o newfiles.Output) bool { return !o.Extends }) &&

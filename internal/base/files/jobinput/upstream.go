@@ -59,17 +59,17 @@ func upstreamLedger(ctx context.Context, dir, location string) (*ledger.Ledger, 
 }
 
 // trace adds what the ledgers upstream say about the parts to a position's evidence.
-func (t *trackedFiles) trace(ctx context.Context, p *ledger.Position, parts map[string][]int, all []ledger.Evidence) error {
+func (t *trackedFiles) trace(ctx context.Context, p *ledger.Position, all []ledger.Evidence) error {
 	holders := map[string]string{}
-	for dir, files := range parts {
+	for dir, files := range t.parts {
 		for _, i := range files {
 			holders[t.Files[i].Name] = dir
 		}
 	}
-	for _, dir := range slices.Sorted(maps.Keys(parts)) {
+	for _, dir := range slices.Sorted(maps.Keys(t.parts)) {
 		var files []*ledger.Input
 		var evidence []*ledger.Evidence
-		for _, i := range parts[dir] {
+		for _, i := range t.parts[dir] {
 			files = append(files, &t.Files[i].Input)
 			evidence = append(evidence, &all[i])
 		}
@@ -103,9 +103,6 @@ func (t *trackedFiles) findStale(ctx context.Context) error {
 
 // markUpstreams prepares the marks for the outputs that the job reads. seen says that no rows are stale afterwards.
 func (t *trackedFiles) markUpstreams(ctx context.Context, seen bool) error {
-	for _, p := range t.positions {
-		t.Seen = append(t.Seen, p.CopiedMarks...)
-	}
 	for _, dir := range slices.Sorted(maps.Keys(t.upstream)) {
 		t.Seen = append(t.Seen, ledger.FollowsMark(dir))
 		for _, p := range t.positions {
