@@ -148,9 +148,13 @@ func TestResumeBetweenOutputs(t *testing.T) {
 		{job: "checkpointed", source: "all-objects", outputs: []string{"directory", "refunds"}},
 		{job: "checkpointed", source: "all-postgres", outputs: []string{"store", "refunds"}},
 		{job: "checkpointed", source: "all-postgres", outputs: []string{"postgres", "refunds"}},
+		{job: "checkpointed", source: "all-objects", outputs: []string{"delta", "refunds"}},
 	} {
-		c := p.command("")
-		if p.outputs[0] == "postgres" { // the others have their checkpoints beside their first output
+		c, since := p.command(""), "1.8"
+		if p.outputs[0] == "delta" {
+			since = "1.10"
+		}
+		if p.outputs[0] == "postgres" || p.outputs[0] == "delta" { // the others have their checkpoints beside their first output
 			c = c.with("FLETCH_CHECKPOINTS=" + workDir + "checkpoints")
 		}
 		write := func(t *testing.T) {
@@ -159,7 +163,7 @@ func TestResumeBetweenOutputs(t *testing.T) {
 			p.deliver(t, 1)
 			c.by(byRelease).fail(t, "refuses")
 		}
-		refused := fixture.Fixture{Name: p.name() + "-refused", Since: "1.8", Write: write}
+		refused := fixture.Fixture{Name: p.name() + "-refused", Since: since, Write: write}
 		testWithDatabase(t, refused, func(t *testing.T) {
 			wantDays(t, 1, p.outputs[0])
 			wantDays(t, 0, p.outputs[1])

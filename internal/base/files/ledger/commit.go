@@ -140,7 +140,7 @@ func (l *Ledger) admit(ctx context.Context, p *Proposal, keepsPositions bool) er
 	var rival *Entry
 	err := l.each(ctx, p.Seen, func(e *Entry) bool {
 		erases := p.Replaces && keepsPositions && e.Kind == Incremental && e.Rows > 0
-		if p.overwritesLater(e) || !p.Plain && (erases || p.conflictsWith(e)) {
+		if erases || p.overwritesLater(e) || !p.Plain && p.conflictsWith(e) {
 			rival = e
 		}
 		return rival == nil

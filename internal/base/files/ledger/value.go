@@ -38,7 +38,9 @@ func OpenValue(ctx context.Context, name string, value []byte, audit plan.Audit,
 	if l.contents == plan.ReplacedRecords && len(l.Manifest.Commits) > 0 {
 		l.head.Recreated = l.head.Number + 1
 	}
-	l.head.Unrecorded = l.head.Unrecorded || l.contents == plan.UnrecordedRecords
+	if l.contents == plan.UnrecordedRecords {
+		l.contents, l.head.Unrecorded = plan.SomeRecords, true
+	}
 	return l, l.restore(ctx, audit)
 }
 
