@@ -66,6 +66,7 @@ type comparison struct {
 	oldest        int64               // the time of the first run whose rows the output has
 	keys          map[string]bool     // the run's outputs, and those of the entries, which include former addresses
 	latest        int64               // the time of the job's latest run
+	agreed        int64               // the time of the latest that was tracked, and has Entry.Agreed
 	replaced      int64               // the time of the latest run that has replaced all rows
 }
 
@@ -80,6 +81,9 @@ func (c *comparison) add(h *History, e *Entry) {
 		c.entries[e.ID()] = append(c.entries[e.ID()], e)
 		c.latest = max(c.latest, e.Submitted)
 		c.addKeys(e.Run)
+	}
+	if e.Job == c.run.Job && e.Tracked && e.Agreed {
+		c.agreed = max(c.agreed, e.Submitted)
 	}
 	if e.Job == c.run.Job && h.Has(e) {
 		c.oldest = min(c.oldest, e.Submitted)
@@ -154,8 +158,8 @@ func (c *comparison) lacksInput(e *Entry) (bool, error) {
 	return slices.ContainsFunc(answers, lacksVersion), err
 }
 
-// lacksAdopted reports whether the job has adopted files of a load only in the other output. It has done so for all files
-// of its own loads before a tracked run, whatever their names were by then.
+// lacksAdopted reports whether the job has adopted files of a load only in the other output. A tracked run answers
+// for all files of the job's earlier loads, whatever their names are by then.
 func (c *comparison) lacksAdopted(load *Entry) (bool, error) {
 	var has [2][]bool
 	for i, l := range []*Ledger{c.ledger, c.other} {
@@ -167,7 +171,7 @@ func (c *comparison) lacksAdopted(load *Entry) (bool, error) {
 			return false, err
 		}
 	}
-	isPassed := load.Job == c.run.Job && load.Number < c.other.head.Jobs[load.Job].Checked
+	isPassed := load.Job == c.run.Job && load.Number < c.other.head.Jobs[load.Job].Checked && c.agreed < load.Submitted
 	for i, in := range load.Inputs {
 		if in.Size > 0 && (isPassed || has[1][i]) && !has[0][i] {
 			return true, nil

@@ -12,11 +12,14 @@ import (
 	"fletch/internal/driver/commit/runs"
 )
 
-// checkLedgers stops the job if an output that it computes disagrees with its ledger or with another output.
+// checkLedgers stops the job if an output disagrees with its ledger or with another output.
 func (d *decider) checkLedgers() error {
 	if err := d.checkSkipped(); err != nil {
 		return err
 	}
+	d.Lags = slices.ContainsFunc(d.graph.Sinks(), func(n *plan.Node) bool {
+		return d.Actions[n.ID] != Compute && len(d.lacked(d.ledgerOf(n))) > 0
+	})
 	for _, n := range d.having(Compute) {
 		v := d.facts.Ledgers[n.ID]
 		if v == nil || n.Replaces() {
@@ -49,9 +52,6 @@ func (d *decider) checkSkipped() error {
 			return fault.Stopf("%s: %s; or remove that output from the job", describeLack(n, missing), d.catchUp(missing))
 		}
 	}
-	d.Lags = slices.ContainsFunc(d.graph.Sinks(), func(n *plan.Node) bool {
-		return d.Actions[n.ID] != Compute && len(d.lacked(d.ledgerOf(n))) > 0
-	})
 	return nil
 }
 

@@ -157,16 +157,18 @@ func (d *decider) checkRepeated() error {
 	if len(lacking) == 0 {
 		return d.otherArguments()
 	}
-	return fault.Stopf("run %s had other arguments, and %s already has its rows: add --redo to write them to %s too",
-		d.spec.ID, computed[i].Sink.Path, Paths(lacking))
+	return fault.Stopf("run %s had other arguments, and %s already has its rows: add --redo to write them to %s too; "+
+		"if this command has other rows to write, give it another name (--id)", d.spec.ID, computed[i].Sink.Path, Paths(lacking))
 }
 
-// mayBeRepeatedIn reports whether an output has had the run from a command with other arguments. Once it has moved, its
-// entries no longer show whether that command had an output of its own.
+// mayBeRepeatedIn reports whether an output has had the run from a command with other arguments. Its own former address
+// does not count as an output that only that command has.
 func (d *decider) mayBeRepeatedIn(n *plan.Node) bool {
+	c := d.facts.Command
 	return slices.ContainsFunc(d.ledgerOf(n).SameName, func(e ledger.Entry) bool {
-		hasMoved := len(e.Outputs) > 0 && !slices.Contains(e.Outputs, runs.OutputKey(d.graph, n))
-		return hasMoved || d.facts.Command.Repeats(e.Run)
+		others := slices.DeleteFunc(slices.Clone(e.Outputs), func(key string) bool { return slices.Contains(c.Outputs, key) })
+		hasOnlyMoved := len(others) == 1 && !slices.Contains(e.Outputs, runs.OutputKey(d.graph, n))
+		return hasOnlyMoved || c.Repeats(e.Run)
 	})
 }
 

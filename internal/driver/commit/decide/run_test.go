@@ -101,8 +101,12 @@ func TestNameWithOtherArguments(t *testing.T) {
 		want:  "compute, compute",
 	}, {
 		name:  "an output that has moved",
-		given: given(named, sameName(0, ledger.Run{Sources: "others", Outputs: []string{"former", "c"}})),
+		given: given(named, sameName(0, ledger.Run{Sources: "others", Outputs: []string{"former"}})),
 		stops: "add --redo to write them to /b too",
+	}, {
+		name:  "another customer, with another address for the shared output",
+		given: given(named, sameName(0, ledger.Run{Sources: "others", Outputs: []string{"address", "c"}})),
+		want:  "compute, compute",
 	}, {
 		name:  "without an entry in one output",
 		given: given(named, sameName(0, ledger.Run{})),
