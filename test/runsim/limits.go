@@ -13,5 +13,6 @@ func (w *world) isUntraceable() bool {
 	hasMovedInStore := w.setup.Has("remote-input") && w.happened("archive", "remount")
 	looksLikeNewJob := w.happened("rename") && hasMovedInStore && w.happened(load, refresh)
 	isOthersInput := w.happened("inside") && w.happened(secondJob) // which does not read it, and so may write there
-	return looksLikeNewInput || looksLikeNewOutput || looksLikeNewJob || isOthersInput
+	readsShortFileLater := w.setup.Has("daily") && w.happened("longer") && w.happened("remove", "restore", "rollback")
+	return looksLikeNewInput || looksLikeNewOutput || looksLikeNewJob || isOthersInput || readsShortFileLater
 }

@@ -72,7 +72,7 @@ type state struct {
 	rows, ghosts []Row    // ghosts count as written, but were deleted or upserted over
 	undone       []Row    // rows that a table's own restore has taken back
 	succeeded    []string // runs, each with its outputs
-	since        int
+	at           int      // its time
 }
 
 func (s state) hasHad(run string, t *Try) bool {
@@ -120,7 +120,7 @@ func (m *Model) Set(name string, rows []Row, ofTheRest int) {
 	if ofTheRest == Waived {
 		p.ghosts = slices.Concat(p.ghosts, minus(p.rows, rows))
 	}
-	p.rows, p.since = rows, now
+	p.rows, p.at = rows, now
 	p.history = append(p.history, p.state)
 }
 
@@ -143,7 +143,7 @@ func (m *Model) Revert(name string, rows []Row, byPowerCut bool) *Violation {
 			continue
 		}
 		if !byPowerCut {
-			isLater := func(r Row) bool { return p.landed[r.Stamp] > s.since } // unlike what a revived rebuild has removed
+			isLater := func(r Row) bool { return p.landed[r.Stamp] > s.at } // unlike what a revived rebuild has removed
 			s.undone = slices.Concat(s.undone, filter(slices.Concat(p.undone, p.rows), isLater))
 			s.succeeded, p.reset = nil, m.tick()
 		}
@@ -246,6 +246,7 @@ func (m *Model) adds(t *Try, name string, next state, added []Row) *Violation {
 		copies := count(added, r.ID)
 		isUpserted := t.Upserts && (r.ID == 0 || !t.Incremental || count(p.rows, r.ID) > 0)
 		if t.Tracked && !isUpserted {
+			// Other runs may still have a record that was rewritten into this file, and a plain load doubles on purpose.
 			hasRun := p.hasHad(t.target(), t) || hasFile(minus(p.rows, kept), r.File)
 			isAnsweredFor := func(k Row) bool { return !t.isRedone || k.File == r.File && (m.tries[k.Try].Tracked || !hasRun) }
 			copies += count(filter(slices.Concat(kept, next.ghosts), isAnsweredFor), r.ID)
@@ -355,7 +356,8 @@ func (m *Model) has(t *Try, s state, want Record) bool {
 		return (r.Record == want || isNewer) && (t.Tracked || r.Run == t.target())
 	}
 	drops := func(x *Try) bool {
-		replaces := x.start > t.since && !x.Doomed && (x.Rebuilds || x.GivesUp || x.Redoes == t.target())
+		reselects := x.Rebuilds || x.Redoes == t.target() || x.GivesUp && x.Incremental && x.Job == t.Job
+		replaces := x.start > t.since && !x.Doomed && reselects
 		return replaces && !x.Selects(want) || x.Job == t.Job && (!t.repairs() || x.start >= t.since) && x.Drops(want)
 	}
 	return slices.ContainsFunc(s.rows, counts) || slices.ContainsFunc(s.ghosts, counts) || m.anyTry(drops)
