@@ -336,6 +336,9 @@ func (w *world) move(f *inputFile, name string) {
 
 // moveConsumed renames the consumed files that have never changed.
 func (w *world) moveConsumed(rename func(string) string) {
+	if w.happened("adopt") && w.isRepairing() { // see mayRepairWith
+		w.drain()
+	}
 	files := slices.DeleteFunc(slices.Clone(w.supplier.files), func(f *inputFile) bool {
 		return f.changed || rename(f.name) == f.name || !w.isConsumed(f)
 	})
