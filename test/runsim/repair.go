@@ -76,7 +76,7 @@ func (w *world) hasOnly(r *run) bool {
 // redoOf returns the unfinished redo of a run, or a new one.
 func (w *world) redoOf(r *run) *command {
 	for _, c := range w.commands {
-		if c.redoes == r && !c.done {
+		if c.redoes != nil && c.redoes.id == r.id && !c.done { // a renamed job may have used the ID again
 			return c
 		}
 	}

@@ -28,6 +28,9 @@ func overlay(root, dir string, table []file) (string, error) {
 	files := map[string]string{} // name in the repository -> text
 	var outdated error
 	for _, f := range table {
+		if files[f.name] != "" {
+			return "", fmt.Errorf("%s is listed twice, which would leave out its first safeguards", f.name)
+		}
 		b, err := os.ReadFile(filepath.Join(root, f.name))
 		if err != nil {
 			return "", err

@@ -74,10 +74,7 @@ var planted = []file{
 	}},
 	{"internal/base/files/ledger/position.go", []safeguard{
 		{"two jobs share a position", `p.IsNew && «len(readers) > 0» {`, "false", simulator},
-	}},
-	{"internal/base/files/ledger/evidence.go", []safeguard{
-		{"a renamed job reads its files again", `«evidence[i].Rival = cmp.Or(evidence[i].Rival, r.job)»`,
-			skipped, simulator},
+		{"a renamed job reads its files again", `; «!settled[its]» &&`, "false", simulator},
 	}},
 	{"internal/base/files/ledger/restore.go", []safeguard{
 		{"a restore is ignored", `if «len(audit.Undone)+len(audit.Revived) == 0» {`, "true", simulator},
@@ -108,7 +105,8 @@ var planted = []file{
 			"false", scripts},
 	}},
 	{"internal/base/files/provider/folder.go", []safeguard{
-		{"a table's commit is not synced again", `return «durable.SyncDir(f.dir)»`, "nil", simulator},
+		{"a table's commit is not synced again", `return «durable.SyncDir(f.dir)»`, "nil", scripts},
+		{"the record is not synced", `err = «file.File.Sync()»`, "nil", simulator},
 	}},
 	{"internal/base/files/provider/folder_file.go", []safeguard{
 		{"a table's data is not synced", `errors.Join(«f.Sync()»,`, "nil", simulator},
@@ -130,9 +128,6 @@ var planted = []file{
 	}},
 	{"internal/base/files/partfile/writer.go", []safeguard{
 		{"a part is not synced", `err = «w.File.Sync()»`, "nil", simulator},
-	}},
-	{"internal/base/files/provider/folder.go", []safeguard{
-		{"the record is not synced", `err = «file.File.Sync()»`, "nil", simulator},
 	}},
 	{"internal/base/files/publish/dir.go", []safeguard{
 		{"the manifest is not synced", `err = «f.Sync()»`, "nil", simulator},
