@@ -154,7 +154,7 @@ var table = []file{
 		{"a copy that looks like a move", `; «!gone» ||`, "false", "TestMoves"},
 	}},
 	{"internal/base/files/ledger/commit.go", []safeguard{
-		{"a commit that acts on an outdated decision", `|| «p.conflictsWith(e)») {`, "false", "TestCommitAfterAnother"},
+		{"a commit that acts on an outdated decision", `&& «p.conflictsWith(e)» {`, "false", "TestCommitAfterAnother"},
 	}},
 	{"shuffle/index.go", []safeguard{
 		{"a damaged index", `if «checksum(b) != f.crc» {`, "false", "TestEveryFlippedByteIsFound"},
