@@ -18,6 +18,8 @@ type Entry struct {
 	Commit string `json:"commit"` // the ID under which it was staged
 	Run
 	Kind Kind `json:"kind"`
+	// Listed is the time at which an incremental run has chosen its input. A redo keeps that of its run.
+	Listed int64 `json:"listed,omitempty"`
 	// Tracked says that the run has compared its input with the job's position, and added it there.
 	Tracked bool `json:"tracked,omitempty"`
 	// Agreed says that the run has found all its outputs to have the same earlier runs.

@@ -46,7 +46,8 @@ func (h *History) Removal(repair *Entry) *plan.Removal {
 }
 
 // laterThan returns a function that reports whether an entry is of a later run than a redo. Incremental runs are in the
-// order of their commits, because a late retry reads newer input. Others are in the order of their first tries.
+// order of their commits, because a late retry reads newer input, or of their listings if the output has them only from
+// redos. Others are in the order of their first tries.
 func (h *History) laterThan(redo *Entry) func(*Entry) bool {
 	tag := func(e *Entry) string { return plan.RunTag(e.Job, e.ID()) }
 	numbers := map[string]int64{}
@@ -59,7 +60,7 @@ func (h *History) laterThan(redo *Entry) func(*Entry) bool {
 		if own, its := numbers[tag(redo)], numbers[tag(e)]; own > 0 && its > 0 {
 			return its > own
 		}
-		return e.Submitted > redo.Submitted && tag(e) != tag(redo)
+		return cmp.Or(e.Listed, e.Submitted) > cmp.Or(redo.Listed, redo.Submitted) && tag(e) != tag(redo)
 	}
 }
 

@@ -114,7 +114,7 @@ func (t *Target) whyUnknown(o *Output) string {
 
 // checkOrigins checks that the job can read what the run has read, and takes the run's time.
 func (t *Target) checkOrigins() error {
-	t.Submitted = t.origins[0].Submitted
+	t.Submitted, t.Listed = t.origins[0].Submitted, t.origins[0].Listed
 	for _, e := range t.origins {
 		switch t.Submitted = min(t.Submitted, e.Submitted); {
 		case e.Unlisted:
@@ -266,7 +266,7 @@ func (t *Target) describe(o *Output) {
 // Removal returns what the repair removes from an output as it is now.
 func (t *Target) Removal(o *Output) *plan.Removal {
 	e := ledger.Entry{Run: t.Command, Repair: t.Graph.Repair(), Redoes: t.Commits(o.ID)}
-	e.Submitted = t.Submitted
+	e.Submitted, e.Listed = t.Submitted, t.Listed
 	r := o.History.Removal(&e)
 	r.ErasesOthers = t.Graph.Adopt
 	return r

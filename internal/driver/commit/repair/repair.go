@@ -41,6 +41,8 @@ type Target struct {
 	Request // without the spared outputs
 	// Submitted is the time that the job must have.
 	Submitted int64
+	// Listed is that of the redone run's entries.
+	Listed int64
 	// Spared has the sinks that a later run has replaced.
 	Spared          []*plan.Node
 	Warnings, Notes []string

@@ -162,6 +162,11 @@ func (l *lister) entry(n *plan.Node) ledger.Entry {
 	if e.Repair != "" {
 		e.Repaired, e.Redoes = l.facts.Now.UnixNano(), d.Target.Commits(n.ID)
 	}
+	if e.Repair == plan.Redo {
+		e.Listed = d.Target.Listed
+	} else if e.Kind == ledger.Incremental {
+		e.Listed = l.facts.Now.UnixNano()
+	}
 	for _, s := range l.facts.Listing.Tracked.Stale {
 		if g.Run.Reread {
 			e.Keeps = append(e.Keeps, s.Upstream)
