@@ -11,6 +11,7 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/base/diag/failpoint"
+	"fletch/internal/base/files/ledger"
 	"fletch/internal/base/files/provider"
 	"fletch/internal/base/files/publish"
 	"fletch/internal/base/plan"
@@ -147,12 +148,21 @@ func (r *run) claim(ctx context.Context) error {
 	return cmp.Or(r.record.Forget(ctx, left), outdated)
 }
 
-// fence removes what is staged in an output of files under an ID, and returns its state, which is then final.
-func (r *run) fence(ctx context.Context, n *plan.Node, id string) (runs.State, error) {
+// fence removes what is staged under an ID, and returns its state, which is then final. A connector must store state.
+func (r *run) fence(ctx context.Context, n *plan.Node, id string) (_ runs.State, err error) {
 	if err := r.discard(ctx, n, id); err != nil {
 		return "", err
 	}
-	if published, err := publish.PublishedBy(ctx, n.Sink.Path, id); !published {
+	var published bool
+	if n.WritesFiles() {
+		published, err = publish.PublishedBy(ctx, n.Sink.Path, id)
+	} else {
+		err = r.withLedger(ctx, n, func(l *ledger.Ledger) error {
+			published = slices.Contains(l.Manifest.Commits, id)
+			return nil
+		})
+	}
+	if !published {
 		return runs.Lost, err
 	}
 	return runs.Published, nil
@@ -242,7 +252,7 @@ func (r *run) settle(ctx context.Context, succeeded bool, uncommitted int) error
 		case at < 0 || state == runs.Published:
 		case succeeded:
 			state = runs.Published
-		case i == 0 && r.givesUpFiles(n, o):
+		case i == 0 && (r.givesUpFiles(n, o) || r.isRefusedInDoubt(n, o)):
 			if state, err = r.fence(ctx, n, o.ID); err != nil { // a try that has not answered may still be at work
 				return err
 			}
@@ -262,6 +272,12 @@ func (r *run) settle(ctx context.Context, succeeded bool, uncommitted int) error
 		return r.record.Withdraw(ctx)
 	}
 	return nil
+}
+
+// isRefusedInDoubt reports whether a connector has refused a commit that it may still accept from an earlier try.
+func (r *run) isRefusedInDoubt(n *plan.Node, o runs.Output) bool {
+	canBeAsked := r.Program != nil && n.StoresState() && !r.isPlain()
+	return (o.State == runs.Refused || o.State == runs.Lost) && slices.Contains(r.InDoubt, o.ID) && canBeAsked
 }
 
 // givesUpFiles reports whether a job that has failed removes the staged files of the run's first output.
