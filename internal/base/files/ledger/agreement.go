@@ -3,8 +3,10 @@ package ledger
 import (
 	"cmp"
 	"context"
+	"hash/crc32"
 	"math"
 	"slices"
+	"strings"
 
 	"fletch/internal/base/files/consumed"
 	"fletch/internal/base/plan"
@@ -13,7 +15,7 @@ import (
 // Lacks returns the entries of a job in another output whose rows this one lacks, or has only from before a repair.
 // key and otherKey are what Run.Outputs has for the two.
 //
-// Invariant: outputs that share an entry with Agreed had the same runs when it committed. So only later entries are
+// Invariant: outputs that share an agreement had the same runs when it committed. So only later entries are
 // compared, and none if it is the latest in both.
 func (l *Ledger) Lacks(ctx context.Context, r Run, key string, other *Ledger, otherKey string) ([]*Entry, error) {
 	own := l.head.Jobs[r.Job]
@@ -43,8 +45,9 @@ func (l *Ledger) Lacks(ctx context.Context, r Run, key string, other *Ledger, ot
 		if e.Job != r.Job && !hasFormerName && !e.IsUntracked() {
 			continue
 		}
-		if same := c.same(e); same != nil && same.Agreed && e.Agreed && same.Submitted == e.Submitted {
-			if same.Repaired == e.Repaired && slices.Contains(e.Outputs, key) {
+		same := c.same(e)
+		if same != nil && e.Agreed && same.agreement() == e.agreement() && same.Repaired == e.Repaired {
+			if slices.Contains(e.Outputs, key) {
 				break
 			}
 		}
@@ -55,6 +58,15 @@ func (l *Ledger) Lacks(ctx context.Context, r Run, key string, other *Ledger, ot
 		}
 	}
 	return lacked, nil
+}
+
+// agreement identifies a run together with the outputs that it has found to agree, which may differ between its tries.
+// It is zero without Agreed.
+func (e *Entry) agreement() int64 {
+	if !e.Agreed {
+		return 0
+	}
+	return e.Submitted + int64(crc32.ChecksumIEEE([]byte(strings.Join(e.Outputs, ""))))
 }
 
 // comparison looks for the runs of a job in one output.

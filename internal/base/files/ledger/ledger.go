@@ -82,7 +82,7 @@ type job struct {
 	Arguments
 	// Equivalent has disjoint sets of salts whose arguments select the same rows. None is empty.
 	Equivalent [][]consumed.Salt `json:"equivalent,omitempty"`
-	// Agreed is the time of its latest run if that has Entry.Agreed, and otherwise zero.
+	// Agreed is Entry.agreement of its latest run.
 	Agreed int64 `json:"agreed,omitempty"`
 	// ReadsFiles says that it has a position in files, with the name Position.
 	ReadsFiles bool   `json:"reads_files,omitempty"`
@@ -151,10 +151,8 @@ func (h *head) summarize(e *Entry) {
 	if e.Repair != plan.Redo && e.Tracked {
 		j.Checked, j.Arguments = e.Number, e.Arguments()
 	}
-	if e.Agreed {
-		j.Agreed = e.Submitted
-	} else if e.Kind != Copy {
-		j.Agreed = 0
+	if e.Kind != Copy {
+		j.Agreed = e.agreement()
 	}
 	h.Jobs[e.Job] = j
 	if e.Name != "" && e.Replaces {
