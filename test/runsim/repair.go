@@ -46,7 +46,8 @@ func (w *world) redo(e script.Event) {
 
 // mayRepairWith reports whether the options of a repair are true. --adopt says that what it can't find is gone.
 func (w *world) mayRepairWith(e script.Event) bool {
-	return !e.Has("adopt") || !w.happened("gzip", "archive", "remount", "copy")
+	hasMoved := w.happened("gzip", "archive", "remount", "copy") || e.Has(downstreamJob) && w.happened("relocate")
+	return !e.Has("adopt") || !hasMoved
 }
 
 // committedRuns returns the runs of a job of which an output has rows, and the named ones that have succeeded.
@@ -92,9 +93,12 @@ func (w *world) rebuild(e script.Event) {
 	w.tryOnce(w.rebuildOf(jobOf(e)), e)
 }
 
-// mayRebuild reports whether a job is incremental. With equal files, it needs the night, and can't read them all.
+// mayRebuild reports whether a job is incremental. With equal files, it needs the night, and can't read them all. Nor
+// can it if a former output lies among the nights.
 func (w *world) mayRebuild(job string) bool {
-	return w.hasTried(job) && (job != mainJob || readsNewFiles(w.setup) && !w.setup.Has("equal"))
+	hasFormerOutput := len(w.outputs) > len(w.pipeline.outputs)+1 // besides the mart
+	isPolluted := w.setup.Has("dated") && w.happened("inside") && hasFormerOutput
+	return w.hasTried(job) && (job != mainJob || readsNewFiles(w.setup) && !w.setup.Has("equal") && !isPolluted)
 }
 
 // rebuildOf returns the unfinished rebuild of a job, or a new one.

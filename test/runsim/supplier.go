@@ -336,7 +336,8 @@ func (w *world) move(f *inputFile, name string) {
 
 // moveConsumed renames the consumed files that have never changed.
 func (w *world) moveConsumed(rename func(string) string) {
-	if w.happened("adopt") && w.isRepairing() { // see mayRepairWith
+	// A sibling has not consumed them, and its listing may miss them until its next run. For --adopt, see mayRepairWith.
+	if w.isUnfinished(siblingJob) || w.happened("adopt") && w.isRepairing() {
 		w.drain()
 	}
 	files := slices.DeleteFunc(slices.Clone(w.supplier.files), func(f *inputFile) bool {

@@ -380,7 +380,7 @@ func (m *Model) outdated(t *Try, name string) *Violation {
 		by, o := m.tries[r.Try], m.place(t.Source).offers[r.Record]
 		isOwn := r.Run == t.target() || t.Incremental && t.Redoes == "" && by.Job == t.Job && by.Tracked
 		isWithdrawn := o.fate == Withdrawn && o.until < t.since && t.Selects(r.Record)
-		isUnrepaired := t.repairs() && (p.landed[r.Stamp] < first.start || r.Code < t.Code)
+		isUnrepaired := t.repairs() && (p.landed[r.Stamp] < first.start || r.Code < t.Code && by.computed < max(t.start, t.computed))
 		isUnreplaced := t.ReplacesAll[name] && p.landed[r.Stamp] < first.start && r.Try > 0 && !m.spares(t, p.state)
 		if isOwn && (isWithdrawn || isUnrepaired) || !isOwn && isUnreplaced {
 			return violation("outdated", name, r.Record)
