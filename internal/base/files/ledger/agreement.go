@@ -79,6 +79,7 @@ type comparison struct {
 	keys          map[string]bool     // the run's outputs, and those of the entries, which include former addresses
 	latest        int64               // the time of the job's latest run
 	agreed        int64               // the time of the latest that was tracked, and has Entry.Agreed
+	hasMoved      bool                // since the job's latest entry, so the output may have had any address in between
 	replaced      int64               // the time of the latest run that has replaced all rows
 }
 
@@ -93,6 +94,7 @@ func (c *comparison) add(h *History, e *Entry) {
 		c.entries[e.ID()] = append(c.entries[e.ID()], e)
 		c.latest = max(c.latest, e.Submitted)
 		c.addKeys(e.Run)
+		c.hasMoved = len(e.Outputs) > 0 && !slices.Contains(e.Outputs, c.key)
 	}
 	if e.Job == c.run.Job && e.Tracked && e.Agreed {
 		c.agreed = max(c.agreed, e.Submitted)
@@ -143,7 +145,8 @@ func (c *comparison) isForOthers(e *Entry) bool {
 	hasOwnOutput := slices.ContainsFunc(e.Outputs, func(key string) bool { return !c.keys[key] })
 	hasMovedAndGained := !slices.Contains(e.Outputs, c.otherKey) && len(e.Outputs) < len(c.run.Outputs)
 	beginsPosition := e.Tracked && c.other.head.Jobs[e.Job].Advanced > e.Number
-	return hasOwnOutput && !hasMovedAndGained && !beginsPosition
+	mayHaveBeenThere := c.hasMoved && len(c.entries[e.ID()]) == 0 && e.Name != c.run.Name
+	return hasOwnOutput && !hasMovedAndGained && !beginsPosition && !mayHaveBeenThere
 }
 
 func (c *comparison) addKeys(r Run) {
