@@ -169,14 +169,14 @@ func some(names []string) string {
 }
 
 // CheckNew stops a repair that would read a file for the first time although it repeats another one. files has the
-// evidence about the chosen files. A rebuild keeps no rows, so only the files that it reads count.
-func (t *Target) CheckNew(files []newfiles.File, chosen Choice) error {
+// evidence of the tracked sinks about the chosen files. A rebuild keeps no rows, so only the files that it reads count.
+func (t *Target) CheckNew(files []newfiles.File, tracked []*plan.Node, chosen Choice) error {
 	replaced := map[string]bool{} // the files whose rows the repair removes
 	for _, name := range t.Inputs() {
 		replaced[name] = true
 	}
 	for _, f := range files {
-		if err := t.checkReadElsewhere(f); err != nil {
+		if err := t.checkReadElsewhere(f, tracked); err != nil {
 			return err
 		}
 		in := chosen.Recorded[f.Name]
@@ -199,10 +199,10 @@ func (t *Target) CheckNew(files []newfiles.File, chosen Choice) error {
 	return nil
 }
 
-// checkReadElsewhere stops a repair whose rows may also come from another file: a copy, or what a run has read since the
-// redone one was undone. A plain load was never compared with the positions of other jobs, so its redo is.
-func (t *Target) checkReadElsewhere(f newfiles.File) error {
-	for _, e := range f.Evidence {
+// checkReadElsewhere stops a repair whose rows may also come from another file: a copy, or what another run has read for an
+// output that lacks the redone one. A plain load was never compared with the positions of other jobs, so its redo is.
+func (t *Target) checkReadElsewhere(f newfiles.File, tracked []*plan.Node) error {
+	for k, e := range f.Evidence {
 		original := e.Was
 		if !f.MayRepeat {
 			original = cmp.Or(original, e.Repeats)
@@ -211,7 +211,7 @@ func (t *Target) checkReadElsewhere(f newfiles.File) error {
 		case e.Copied != "":
 			why, advice := newfiles.CopiedRows(e.Copied)
 			return fault.Stopf("input %s %s: %s", f.Name, why, advice)
-		case original != "" && t.isUndone():
+		case original != "" && !t.rebuilds() && len(t.Commits(tracked[k].ID)) == 0:
 			return t.Refuse("an output has the rows of %s from %s", f.Name, original)
 		case t.rebuilds():
 		case e.Rival != "" && t.origins[0].IsUntracked():

@@ -263,7 +263,7 @@ func TestRebuildOfEqualFiles(t *testing.T) {
 	} {
 		copied := newfiles.File{Input: file("copy"), Repeats: cmp.Or(c.original, "/in/a"), MayRepeat: c.isDeclared}
 		chosen := repair.Choice{Recorded: map[string]ledger.Input{"/in/a": {}, "/in/copy": {Use: c.use}}}
-		if err := target.CheckNew([]newfiles.File{{Input: file("a")}, copied}, chosen); fault.IsStop(err) != c.isStop {
+		if err := target.CheckNew([]newfiles.File{{Input: file("a")}, copied}, nil, chosen); fault.IsStop(err) != c.isStop {
 			t.Errorf("%s: the error is %v", c.name, err)
 		}
 	}
@@ -291,7 +291,7 @@ func TestRedoOfAnUndoneRun(t *testing.T) {
 		}
 		listed := []newfiles.File{{Input: file("a"), Evidence: []ledger.Evidence{c.evidence}}}
 		chosen := repair.Choice{Recorded: map[string]ledger.Input{"/in/a": {}}}
-		if err := target.CheckNew(listed, chosen); fault.IsStop(err) != c.isStop {
+		if err := target.CheckNew(listed, []*plan.Node{target.Outputs[0].Node}, chosen); fault.IsStop(err) != c.isStop {
 			t.Errorf("%s: the error is %v", c.name, err)
 		}
 	}

@@ -130,5 +130,5 @@ func (l *lister) narrow(ctx context.Context, files *jobinput.Listing) error {
 		f.Use, f.Was = d.Choice.Recorded[f.Name].Use, d.Choice.Recorded[f.Name].Was
 		d.Files.Recorded[i] = f.Input
 	}
-	return d.Target.CheckNew(listing.Tracked.Files, d.Choice)
+	return d.Target.CheckNew(listing.Tracked.Files, l.tracked(), d.Choice)
 }
