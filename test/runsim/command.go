@@ -188,6 +188,7 @@ func (w *world) jobFor(c *command, p pipeline, options script.Event) *job {
 // describe tells the oracle what a try is meant to do.
 func (w *world) describe(c *command, j *job) oracle.Command {
 	process := w.processes
+	hasEmptyParts := j.upstream != nil && w.setup.Has("shuffle")
 	d := oracle.Command{
 		Job:         c.job,
 		Run:         c.run,
@@ -204,7 +205,7 @@ func (w *world) describe(c *command, j *job) oracle.Command {
 		Upserts:     j.upserts(),
 		Tracked:     j.onlyNew || c.id != "" && !j.replaces,
 		Limited:     j.isLimited(),
-		MayIdle:     len(w.unusual) > 0 || w.happened("empty", "drops-all") || w.resumes(c),
+		MayIdle:     len(w.unusual) > 0 || w.happened("empty", "drops-all") || w.resumes(c) || hasEmptyParts,
 	}
 	if c.redoes != nil {
 		d.Redoes = c.redoes.name

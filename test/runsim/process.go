@@ -74,6 +74,9 @@ func (w *world) try(c *command, with pipeline, options script.Event) error {
 	}
 	isRetry := c.args != nil && (c.id != "" || p.config.Resume)
 	w.unusualIf(isRetry && !slices.Equal(c.args, j.args()), "argument") // that is another command
+	isOtherNight := func(other *command) bool { return other.night != c.night && other.isUnfinished() }
+	mayMeanOther := p.config.Resume && !j.onlyNew && slices.ContainsFunc(w.commands, isOtherNight)
+	w.unusualIf(mayMeanOther && w.happened("reject"), "resume") // with mistaken arguments
 	w.unusualIf(c.redoes != nil && !c.redoes.first.done, "redo")
 	c.last, c.args = with, j.args()
 	c.done = false

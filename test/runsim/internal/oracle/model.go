@@ -174,6 +174,7 @@ type Try struct {
 	Number          int
 	Doomed          bool // it has failed before it could decide to commit
 	start, computed int  // the latter is when its code got its first row, or zero
+	latest          int  // when its code got its latest row
 	since           int  // when its input may have been fixed. The retry of a load keeps only what a try has decided
 	isRedone        bool // it is a redo, or repeats a run that has one. Neither answers for other runs
 }
@@ -189,7 +190,10 @@ func (m *Model) Start(c Command) *Try {
 }
 
 // Compute records that the code of a try gets a row. By then, its run has reached the storage.
-func (m *Model) Compute(t *Try) { t.computed = cmp.Or(t.computed, m.tick()) }
+func (m *Model) Compute(t *Try) {
+	t.latest = m.tick()
+	t.computed = cmp.Or(t.computed, t.latest)
+}
 
 // target returns the run whose rows the command writes.
 func (c *Command) target() string { return cmp.Or(c.Redoes, c.Run) }
@@ -380,7 +384,7 @@ func (m *Model) outdated(t *Try, name string) *Violation {
 		by, o := m.tries[r.Try], m.place(t.Source).offers[r.Record]
 		isOwn := r.Run == t.target() || t.Incremental && t.Redoes == "" && by.Job == t.Job && by.Tracked
 		isWithdrawn := o.fate == Withdrawn && o.until < t.since && t.Selects(r.Record)
-		isUnrepaired := t.repairs() && (p.landed[r.Stamp] < first.start || r.Code < t.Code && by.computed < max(t.start, t.computed))
+		isUnrepaired := t.repairs() && (p.landed[r.Stamp] < first.start || r.Code < t.Code && by.latest < max(t.start, t.computed))
 		isUnreplaced := t.ReplacesAll[name] && p.landed[r.Stamp] < first.start && r.Try > 0 && !m.spares(t, p.state)
 		if isOwn && (isWithdrawn || isUnrepaired) || !isOwn && isUnreplaced {
 			return violation("outdated", name, r.Record)
