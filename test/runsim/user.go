@@ -236,7 +236,8 @@ func (w *world) reread(stopped *command) bool {
 		return false
 	}
 	isRead := func(f *inputFile) bool { return !isUnread(f, j) }
-	noneIsRead := !slices.ContainsFunc(w.supplier.files, isRead) && !w.happened("truncate", "copy", "reuse", "select")
+	mayMislead := w.happened("truncate", "copy", "reuse", "select", "rename") // a renamed job makes no other rows
+	noneIsRead := !slices.ContainsFunc(w.supplier.files, isRead) && !mayMislead
 	if stopped.job == secondJob || !noneIsRead && !w.onlyUnusual(siblingJob, "reuse") {
 		return false
 	}
