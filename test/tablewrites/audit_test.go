@@ -284,10 +284,13 @@ func TestCommitDoesNotRepeatTheAudit(t *testing.T) {
 }
 
 func TestAuditOfContents(t *testing.T) {
-	for script, some := range map[string]bool{"": false, "rowless": false, "other": true, "A truncate": false} {
+	for script, want := range map[string]plan.Contents{
+		"": plan.NoRecords, "rowless": plan.NoRecords, "A truncate": plan.NoRecords, "A other": plan.SomeRecords,
+		"other": plan.UnrecordedRecords, // Fletch writes these rows without state, as version 1.10 does
+	} {
 		inBoth(t, func(t *testing.T, l *lake) {
 			_, audit := maintain(l, script).audit(l.steps())
-			if audit.Contents == plan.UnknownContents || (audit.Contents == plan.SomeRecords) != some {
+			if audit.Contents != want {
 				t.Errorf("%s: got %+v", script, audit)
 			}
 		})
