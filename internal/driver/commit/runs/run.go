@@ -178,6 +178,8 @@ type Output struct {
 	ID    string `json:"id"`  // under which it is staged
 	State State  `json:"state"`
 	Rows  int64  `json:"rows,omitempty"` // once it has no parts, for reports
+	// HasEntry says that it was published with an entry, so the output's ledger shows whether it still has the rows.
+	HasEntry bool `json:"has_entry,omitempty"`
 
 	// From the decision until it is published, these are the arguments of the commit.
 	Parts      []plan.Part  `json:"parts,omitempty"`
@@ -210,7 +212,8 @@ func (o Output) protected() bool { return o.Pending() && o.State != Lost }
 
 // bare returns an output in a state that needs no arguments for a commit.
 func (o Output) bare(state State) Output {
-	return Output{Key: o.Key, ID: o.ID, State: state, Rows: o.Totals(0).Rows}
+	hasEntry := state == Published && (o.HasEntry || o.Update != nil && o.Update.Entry != "")
+	return Output{Key: o.Key, ID: o.ID, State: state, Rows: o.Totals(0).Rows, HasEntry: hasEntry}
 }
 
 // Totals counts what is staged for a pending output.
