@@ -17,7 +17,9 @@ import (
 //
 // Invariant: outputs that share an agreement had the same runs when it committed. So only later entries are
 // compared, and none if it is the latest in both.
-func (l *Ledger) Lacks(ctx context.Context, r Run, key string, other *Ledger, otherKey string) ([]*Entry, error) {
+func (l *Ledger) Lacks(
+	ctx context.Context, r Run, kind Kind, key string, other *Ledger, otherKey string,
+) ([]*Entry, error) {
 	own := l.head.Jobs[r.Job]
 	its, hasRuns := other.head.Jobs[r.Job]
 	if !hasRuns || own.Agreed != 0 && own.Agreed == its.Agreed {
@@ -32,7 +34,7 @@ func (l *Ledger) Lacks(ctx context.Context, r Run, key string, other *Ledger, ot
 		return nil, err
 	}
 	c := comparison{ledger: l, other: other, run: r, key: key, otherKey: otherKey, entries: map[string][]*Entry{}, oldest: math.MaxInt64}
-	c.keys = map[string]bool{}
+	c.kind, c.keys = kind, map[string]bool{}
 	c.addKeys(r)
 	for _, e := range history.Entries {
 		c.add(history, e)
@@ -73,6 +75,7 @@ func (e *Entry) agreement() int64 {
 type comparison struct {
 	ledger, other *Ledger
 	run           Run
+	kind          Kind // of the run
 	key, otherKey string
 	entries       map[string][]*Entry // by the ID of their run, the latest last
 	oldest        int64               // the time of the first run whose rows the output has
@@ -144,7 +147,7 @@ func (c *comparison) isForOthers(e *Entry) bool {
 	}
 	hasOwnOutput := slices.ContainsFunc(e.Outputs, func(key string) bool { return !c.keys[key] })
 	hasMovedAndGained := !slices.Contains(e.Outputs, c.otherKey) && len(e.Outputs) < len(c.run.Outputs)
-	beginsPosition := e.Tracked && c.other.head.Jobs[e.Job].Advanced > e.Number
+	beginsPosition := e.Tracked && (c.kind == Incremental || c.other.head.Jobs[e.Job].Advanced > e.Number)
 	mayHaveBeenThere := c.hasMoved && len(c.entries[e.ID()]) == 0 && e.Name != c.run.Name
 	return hasOwnOutput && !hasMovedAndGained && !beginsPosition && !mayHaveBeenThere
 }

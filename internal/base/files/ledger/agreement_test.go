@@ -23,7 +23,7 @@ func (o *output) as(r ledger.Run) *output {
 
 // lacks returns the runs of x that y lacks, the latest first.
 func lacks(y, x *output) string {
-	entries, err := y.open().Lacks(y.t.Context(), y.as(night("next", 9)).nextRun(), "y", x.open(), "x")
+	entries, err := y.open().Lacks(y.t.Context(), y.as(night("next", 9)).nextRun(), ledger.Full, "y", x.open(), "x")
 	y.check(err)
 	var names []string
 	for _, e := range entries {

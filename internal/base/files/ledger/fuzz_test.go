@@ -35,7 +35,7 @@ func (o *output) exercise() {
 		if err != nil {
 			continue
 		}
-		_, _ = l.Lacks(ctx, r, "out", l, "other")
+		_, _ = l.Lacks(ctx, r, ledger.Full, "out", l, "other")
 		p, err := l.Position(r, v.Equivalence)
 		if err != nil {
 			continue

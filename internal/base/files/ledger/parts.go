@@ -52,7 +52,8 @@ type tracer struct {
 }
 
 // Trace adds to the evidence about some files which of them are, or were compacted from, consumed parts of an output.
-// It sets Input.Part, and adds to CopiedMarks. holders has the output of each listed part, and gains those that these were compacted from.
+// It sets Input.Part, and adds to CopiedMarks. holders has the output of each listed part, and gains those that these
+// were compacted from.
 func (p *Position) Trace(
 	ctx context.Context, upstream *Ledger, files []*Input, evidence []*Evidence, holders map[string]string,
 ) error {

@@ -14,12 +14,13 @@ import (
 
 // checkLedgers stops the job if an output disagrees with its ledger or with another output.
 func (d *decider) checkLedgers() error {
-	if err := d.checkSkipped(); err != nil {
-		return err
+	for _, n := range slices.Concat(d.having(Skip), d.having(Complete)) {
+		lacks := d.lacked(d.ledgerOf(n))
+		d.Lags = d.Lags || len(lacks) > 0
+		if err := d.checkKept(n, lacks); err != nil {
+			return err
+		}
 	}
-	d.Lags = slices.ContainsFunc(d.graph.Sinks(), func(n *plan.Node) bool {
-		return d.Actions[n.ID] != Compute && len(d.lacked(d.ledgerOf(n))) > 0
-	})
 	for _, n := range d.having(Compute) {
 		v := d.facts.Ledgers[n.ID]
 		if v == nil || n.Replaces() {
@@ -40,19 +41,16 @@ func (d *decider) checkLedgers() error {
 	return nil
 }
 
-// checkSkipped stops the job if an output that it skips lacks rows which another one has, unless an unfinished commit may
-// explain that. The stop can't offer --adopt, because only a commit records that.
-func (d *decider) checkSkipped() error {
-	isCommitting := slices.ContainsFunc(d.facts.Runs, (*runs.Run).IsPending)
-	for _, n := range d.having(Skip) {
-		missing := slices.DeleteFunc(slices.Clone(d.ledgerOf(n).Lacks), func(e *ledger.Entry) bool {
-			return d.spec.Finishes || isCommitting && e.ID() != d.spec.ID
-		})
-		if len(missing) > 0 {
-			return fault.Stopf("%s: %s; or remove that output from the job", describeLack(n, missing), d.catchUp(missing))
-		}
+// checkKept stops the job if an output that it does not compute lacks rows, unless an unfinished commit may explain that.
+// The stop can't offer --adopt, because only a commit records that.
+func (d *decider) checkKept(n *plan.Node, lacks []*ledger.Entry) error {
+	if slices.ContainsFunc(d.facts.Runs, (*runs.Run).IsPending) {
+		lacks = slices.DeleteFunc(lacks, func(e *ledger.Entry) bool { return e.ID() != d.spec.ID })
 	}
-	return nil
+	if len(lacks) == 0 || d.spec.Finishes {
+		return nil
+	}
+	return fault.Stopf("%s: %s; or remove that output from the job", describeLack(n, lacks), d.catchUp(lacks))
 }
 
 func describeLack(n *plan.Node, lacks []*ledger.Entry) string {
@@ -117,7 +115,7 @@ func (d *decider) checkPosition(n *plan.Node, v *ledger.View) {
 // lacked returns what an output lacks, apart from the run whose commit the job completes.
 func (d *decider) lacked(v *ledger.View) []*ledger.Entry {
 	return slices.DeleteFunc(slices.Clone(v.Lacks), func(e *ledger.Entry) bool {
-		return d.Partial && e.ID() == d.Run.ID()
+		return d.Partial && e.ID() == d.Run.ID() && e.Submitted == d.Run.Submitted
 	})
 }
 

@@ -193,7 +193,7 @@ func (l *lister) compareLedgers(ctx context.Context) error {
 				continue
 			}
 			otherKey := runs.OutputKey(l.graph, &l.graph.Nodes[other])
-			lacks, err := l.ledgers[sink].Lacks(ctx, l.facts.Command, key, l.ledgers[other], otherKey)
+			lacks, err := l.ledgers[sink].Lacks(ctx, l.facts.Command, l.kind(), key, l.ledgers[other], otherKey)
 			if err != nil {
 				return err
 			}
@@ -213,7 +213,7 @@ func (l *lister) findCommits(ctx context.Context) (err error) {
 			case run.Name != "", o.State == runs.Begun, n == nil:
 			case n.WritesFiles():
 				f.Committed[o.ID], err = publish.PublishedBy(ctx, n.Sink.Path, o.ID)
-			case n.WritesTable() && (o.State == runs.Published || o.State == runs.Committing) && !run.Incremental:
+			case (n.WritesTable() || o.HasEntry) && (o.State == runs.Published || o.State == runs.Committing) && !run.Incremental:
 				f.Erased[o.ID], err = l.isErased(ctx, n, o)
 			}
 			if err != nil {
@@ -236,7 +236,8 @@ func (l *lister) isErased(ctx context.Context, n *plan.Node, o runs.Output) (boo
 		return false, err
 	}
 	isNew := v.Number == 0 && !v.Foreign && !v.Lost
-	return isNew && o.State == runs.Published || v.Undone[o.ID], nil
+	lacksEntry := o.HasEntry && !v.Lost && !v.ForgetsCommits() && !slices.Contains(v.Commits, o.ID)
+	return isNew && o.State == runs.Published || lacksEntry || v.Undone[o.ID], nil
 }
 
 // checkNotMoved returns an error if the default place of the record has changed with the job's outputs, and the old one
