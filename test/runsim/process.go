@@ -107,6 +107,8 @@ func (w *world) noteConflicts(c *command) {
 		w.unusualIf(w.happened("reject") || slices.ContainsFunc(w.facts, isFault), "retry")
 	case c.job == mainJob && w.setup.Has("replace"):
 		w.unusualIf(w.isRepairing(), "redo") // nothing is left to redo afterwards
+		mayRecompute := w.happened("truncate", "insert") && slices.ContainsFunc(w.facts, isFault)
+		w.unusualIf(mayRecompute && w.supplier.lookups > 1 && !w.pipeline.declared, "lookup")
 	case c.job == secondJob:
 		w.unusualIf(w.isRepairing(), secondJob) // its commit may outdate what that has staged
 	case c.job == downstreamJob:

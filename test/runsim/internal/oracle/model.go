@@ -373,7 +373,7 @@ func (m *Model) spares(t *Try, s state) bool {
 	return m.anyTry(func(x *Try) bool {
 		isIts := func(r Row) bool { return r.Try >= x.Number && r.Run == x.target() }
 		isLater := max(x.start, x.computed) > began && x.target() != t.target()
-		return (t.Replaces || x.Replaces || x.Rebuilds) && isLater && (len(rows) == 0 || slices.ContainsFunc(rows, isIts))
+		return (t.Replaces || x.Replaces || x.Rebuilds) && isLater && (len(s.rows) == 0 || slices.ContainsFunc(rows, isIts))
 	})
 }
 
