@@ -11,7 +11,9 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/base/diag/failpoint"
+	"fletch/internal/base/files/consumed"
 	"fletch/internal/base/files/ledger"
+	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/files/provider"
 	"fletch/internal/base/files/publish"
 	"fletch/internal/base/plan"
@@ -145,7 +147,32 @@ func (r *run) claim(ctx context.Context) error {
 			outdated = runs.ErrOutdated
 		}
 	}
-	return cmp.Or(r.record.Forget(ctx, left), outdated)
+	if err := cmp.Or(r.record.Forget(ctx, left), outdated); err != nil {
+		return err
+	}
+	return r.checkPositions(ctx)
+}
+
+// checkPositions returns runs.ErrOutdated if a run that has ended since the listing has moved the position of an output.
+// If the first output has a position too, its own commit finds that before anything is published.
+func (r *run) checkPositions(ctx context.Context) error {
+	order := r.commitOrder()
+	if len(order) < 2 || r.Bases[order[0].ID] != nil {
+		return nil
+	}
+	for _, n := range order[1:] {
+		if r.Bases[n.ID] == nil || n.Connector != nil && r.Program == nil {
+			continue
+		}
+		err := r.withLedger(ctx, n, func(l *ledger.Ledger) error {
+			_, _, err := consumed.Next(l.Manifest, r.location(n))
+			return err
+		})
+		if errors.Is(err, manifest.ErrConflict) {
+			return runs.ErrOutdated
+		}
+	}
+	return nil // the commit reports any other error
 }
 
 // fence removes what is staged under an ID, and returns its state, which is then final. A connector must store state.
