@@ -59,7 +59,9 @@ func (w *world) try(c *command, with pipeline, options script.Event) error {
 	}
 	w.tries++
 	p := w.newProcess(c, j)
-	p.config.Resume = w.resumes(c)
+	meansOtherRun := !slices.Equal(c.args, j.args()) && slices.Contains(w.arguments, fmt.Sprint(j.args()))
+	p.config.Resume = w.resumes(c) && !meansOtherRun
+	w.arguments = append(w.arguments, fmt.Sprint(j.args()))
 	name := c.id + strings.Repeat("'", j.renamed) // a name belongs to a job
 	if i := slices.IndexFunc(w.runs, func(r *run) bool { return r.name == name }); i >= 0 && c.redoes != nil {
 		c.redoes = w.runs[i]

@@ -272,7 +272,7 @@ func (m *Model) adds(t *Try, name string, next state, added []Row) *Violation {
 // removes checks the rows that a commit removes, and that it leaves out none.
 func (m *Model) removes(t *Try, name string, next *state, added, removed []Row) *Violation {
 	for _, r := range removed {
-		isUpserted := t.Upserts && !t.Rebuilds && r.Run != t.target() && count(added, r.ID) > 0
+		isUpserted := t.Upserts && !t.Rebuilds && (r.Run != t.target() || !t.Tracked && !t.repairs()) && count(added, r.ID) > 0
 		if isUpserted {
 			next.ghosts = append(slices.Clip(next.ghosts), r)
 		}
