@@ -68,9 +68,13 @@ func TestOutputLags(t *testing.T) {
 		want:  "compute, compute",
 	}, {
 		name:  "the job completes that run",
-		given: given(named, halfLost, lacks(1, ledger.Entry{Name: "monday"})),
+		given: given(named, halfLost, lacks(1, ledger.Entry{Name: "monday", Submitted: submitted})),
 		want:  "skip, compute, gives up [staged1]",
 		warns: phrases("computes /b again"),
+	}, {
+		name:  "another command has used that name",
+		given: given(named, halfLost, lacks(1, ledger.Entry{Name: "monday", Submitted: submitted + 1})),
+		stops: "/b lacks the rows of run monday",
 	}, {
 		name:  "the job completes another run",
 		given: given(named, halfLost, lacks(1, sunday)),
