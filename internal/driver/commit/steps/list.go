@@ -23,7 +23,8 @@ func (j *Job) List(ctx context.Context, partitions int) (l plan.Listing, warning
 	for tries := 1; ; tries++ {
 		l, warnings, err = j.list(ctx, partitions)
 		// The record and the ledgers are read one after another, so a commit in between makes outputs seem to disagree.
-		mayBeTorn := tries == 1 && fault.IsStop(err) && len(j.Graph.Sinks()) > 1
+		// A file that is moved during the listing seems gone to a repair.
+		mayBeTorn := tries == 1 && fault.IsStop(err) && (len(j.Graph.Sinks()) > 1 || j.Graph.Repair() != "")
 		if !mayBeTorn && !errors.Is(err, ledger.ErrOutdated) || tries == maxListings {
 			return l, warnings, err
 		}
