@@ -36,9 +36,11 @@ type command struct {
 	run    string   // what the oracle calls the run of its latest try. Without an id, each try has its own
 	last   pipeline // of that try
 	args   []string // likewise
+	line   string   // its arguments and its outputs
 	latest int      // the number of its process
 	alive  int      // counts its processes
 	done   bool     // that try has succeeded, or its user has given it up
+	failed bool     // the process that has ended last did not succeed. It may be an earlier try
 }
 
 func (c *command) isUnfinished() bool { return !c.done || c.alive > 0 }
@@ -194,6 +196,7 @@ func (w *world) describe(c *command, j *job) oracle.Command {
 		Run:         c.run,
 		Source:      input,
 		Code:        j.code,
+		Outputs:     j.outputNames(),
 		Selects:     func(r oracle.Record) bool { return j.selects(r.Region) && w.supplier.delivers(r, j.night, process) },
 		Drops:       j.dropsRecord,
 		Rebuilds:    c.mode == rebuild && c.redoes == nil,
@@ -226,7 +229,6 @@ func (w *world) describe(c *command, j *job) oracle.Command {
 		d.Selects = func(oracle.Record) bool { return false }
 	}
 	for _, o := range j.outputs {
-		d.Outputs = append(d.Outputs, o.name)
 		isByRegion := slices.Contains(tableKinds, o.kind) && w.setup.Has("partitioned")
 		d.ReplacesAll[o.name] = j.replaces && !isByRegion
 	}

@@ -69,6 +69,13 @@ func (j *job) dropsRecord(r oracle.Record) bool {
 	return r.ID != 0 && slices.Contains(j.drops, r.Region)
 }
 
+func (j *job) outputNames() (names []string) {
+	for _, o := range j.outputs {
+		names = append(names, o.name)
+	}
+	return names
+}
+
 func (j *job) upserts() bool { return j.setup.Has("upsert") && !j.replaces }
 
 // isLimited reports whether the job has --max-new-files.

@@ -174,7 +174,8 @@ func (w *world) insert(o *output) {
 
 // vacuum spares no recent file, unlike a real one. So it is ordinary only between runs.
 func (w *world) vacuum(o *output) {
-	w.unusualIf(w.isUnfinished(mainJob, secondJob), "vacuum")
+	mayHaveStaged := func(c *command) bool { return c.failed && c.id == "" }
+	w.unusualIf(w.isUnfinished(mainJob, secondJob) || slices.ContainsFunc(w.commands, mayHaveStaged), "vacuum")
 	o.hasHistory = o.hasHistory && !w.present.Has("old")
 	o.Output.(backend.Table).Vacuum(w.present.Has("old"))
 }

@@ -59,9 +59,10 @@ func (w *world) try(c *command, with pipeline, options script.Event) error {
 	}
 	w.tries++
 	p := w.newProcess(c, j)
-	meansOtherRun := !slices.Equal(c.args, j.args()) && slices.Contains(w.arguments, fmt.Sprint(j.args()))
+	line := fmt.Sprint(j.args(), j.outputNames())
+	meansOtherRun := line != c.line && slices.Contains(w.lines, line)
 	p.config.Resume = w.resumes(c) && !meansOtherRun
-	w.arguments = append(w.arguments, fmt.Sprint(j.args()))
+	c.line, w.lines = line, append(w.lines, line)
 	name := c.id + strings.Repeat("'", j.renamed) // a name belongs to a job
 	if i := slices.IndexFunc(w.runs, func(r *run) bool { return r.name == name }); i >= 0 && c.redoes != nil {
 		c.redoes = w.runs[i]
@@ -251,7 +252,9 @@ func (p *process) main(ctx context.Context, self *sched.Process, use func(contex
 func (p *process) Ended(killed bool) {
 	w, c := p.world, p.command
 	c.alive--
-	switch outcome := p.exit(killed); {
+	outcome := p.exit(killed)
+	c.failed = outcome != "succeeds"
+	switch {
 	case outcome == "succeeds":
 		c.done = c.done || c.latest == p.number
 		w.report(w.model.Succeed(p.try))

@@ -32,7 +32,7 @@ type world struct {
 
 	commands   []*command // in the order of their first tries
 	resumable  *command   // the latest, if it has failed after it has begun to compute
-	arguments  []string   // of all tries
+	lines      []string   // of all tries: see command.line
 	runs       []*run     // the oldest first
 	runAt      map[string]*run
 	lastStop   string // its message, for the test of advice
