@@ -48,6 +48,8 @@ func (d *decider) pass(other *runs.Run) error {
 		d.warn("the %s of %v has failed before it changed an output, and is given up", other.Repair, other)
 		d.giveUpAll(other)
 		return nil
+	case !sameCommand && !other.Has(runs.Decided, runs.Committing, runs.Refused, runs.Published):
+		return nil // it has changed no output, and has nothing left to commit
 	case d.graph.OnlyNew():
 		return errUnfinished
 	case d.spec.ID != "" && (other.Name != "" || !sameCommand):

@@ -60,7 +60,8 @@ func (d *decider) hasRun(n *plan.Node, o runs.Output) bool {
 	case v.HasLabel(d.label), slices.ContainsFunc(v.SameName, d.isOwnRun):
 		return true
 	case o.State == runs.Begun:
-		return d.own != nil && d.own.IsDecided() && d.isRepeatedIn(n)
+		isOfJob := func(o runs.Output) bool { return d.sinks[o.Key] != nil }
+		return d.own != nil && slices.ContainsFunc(d.own.Decided(), isOfJob) && d.isRepeatedIn(n)
 	case o.State == runs.Committing && !d.spec.Recompute && !d.isRepeatedIn(n): // repeating the commit also tidies up
 		return false
 	case d.hasCommit(n, o) || d.isRepeatedIn(n):
