@@ -190,6 +190,7 @@ func (w *world) jobFor(c *command, p pipeline, options script.Event) *job {
 // describe tells the oracle what a try is meant to do.
 func (w *world) describe(c *command, j *job) oracle.Command {
 	process := w.processes
+	mayBeOvertaken := c.latest > 0 && w.happened("limit") // a later step has read the file of its first try
 	hasEmptyParts := j.upstream != nil && w.setup.Has("shuffle")
 	d := oracle.Command{
 		Job:         c.job,
@@ -208,7 +209,7 @@ func (w *world) describe(c *command, j *job) oracle.Command {
 		Upserts:     j.upserts(),
 		Tracked:     j.onlyNew || c.id != "" && !j.replaces,
 		Limited:     j.isLimited(),
-		MayIdle:     len(w.unusual) > 0 || w.happened("empty", "drops-all") || w.resumes(c) || hasEmptyParts,
+		MayIdle:     len(w.unusual) > 0 || w.happened("empty", "drops-all") || w.resumes(c) || hasEmptyParts || mayBeOvertaken,
 	}
 	if c.redoes != nil {
 		d.Redoes = c.redoes.name

@@ -59,10 +59,8 @@ func (w *world) try(c *command, with pipeline, options script.Event) error {
 	}
 	w.tries++
 	p := w.newProcess(c, j)
-	line := fmt.Sprint(j.args(), j.outputNames())
-	meansOtherRun := line != c.line && slices.Contains(w.lines, line)
-	p.config.Resume = w.resumes(c) && !meansOtherRun
-	c.line, w.lines = line, append(w.lines, line)
+	mayMeanOtherRun := w.noteLine(c, j)
+	p.config.Resume = w.resumes(c) && !mayMeanOtherRun
 	name := c.id + strings.Repeat("'", j.renamed) // a name belongs to a job
 	if i := slices.IndexFunc(w.runs, func(r *run) bool { return r.name == name }); i >= 0 && c.redoes != nil {
 		c.redoes = w.runs[i]
@@ -91,6 +89,16 @@ func (w *world) try(c *command, with pipeline, options script.Event) error {
 	c.alive++
 	p.start(p)
 	return p.err
+}
+
+// noteLine reports whether a command has changed since its last try, and now has the arguments of another one.
+func (w *world) noteLine(c *command, j *job) bool {
+	args, before := fmt.Sprint(j.args()), c.line
+	w.firstWith[args], c.line = cmp.Or(w.firstWith[args], c), args
+	for _, o := range j.outputs {
+		c.line += " " + o.URL()
+	}
+	return c.line != before && w.firstWith[args] != c
 }
 
 // noteConflicts permits stops if a command is ordinary, but does not go with what else has happened.

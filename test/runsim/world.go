@@ -30,10 +30,10 @@ type world struct {
 	inserts  int64     // by other programs, so far
 	undos    []func()  // of the changes to the input, the code and the arguments, the latest last
 
-	commands   []*command // in the order of their first tries
-	resumable  *command   // the latest, if it has failed after it has begun to compute
-	lines      []string   // of all tries: see command.line
-	runs       []*run     // the oldest first
+	commands   []*command          // in the order of their first tries
+	resumable  *command            // the latest, if it has failed after it has begun to compute
+	firstWith  map[string]*command // by its arguments
+	runs       []*run              // the oldest first
 	runAt      map[string]*run
 	lastStop   string // its message, for the test of advice
 	remedy     string // the one that the user tries first
@@ -67,7 +67,7 @@ func (p player) play(s script.Script) result {
 // begin plays the events of a script.
 func (p player) begin(s script.Script) *world {
 	w := &world{player: p, scheduler: sched.New(p.t, p.trace), model: oracle.New(), setup: s[0]}
-	w.runAt = map[string]*run{}
+	w.runAt, w.firstWith = map[string]*run{}, map[string]*command{}
 	w.disk, w.bucket = backend.NewDisk(w.scheduler.Now), backend.NewBucket()
 	w.scheduler.AfterCommit = w.observe
 	for _, e := range s {

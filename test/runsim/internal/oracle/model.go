@@ -302,7 +302,7 @@ func (m *Model) isLate(t *Try, r Row, overlooks bool) bool {
 		return x.Run == t.target() && !x.Incremental && m.unusual < x.start && 0 < x.computed && x.computed < other.start
 	}
 	isLater := t.Named && other.Named && other.start > m.first[t.target()].start
-	return isLater && (t.Replaces && overlooks || m.anyTry(precedes))
+	return isLater && (t.Replaces && overlooks || (t.Upserts || !other.Incremental) && m.anyTry(precedes))
 }
 
 // Stop checks a try that has stopped.
