@@ -142,7 +142,7 @@ func (m *Model) Revert(name string, rows []Row, byPowerCut bool) *Violation {
 		if len(s.rows) != len(rows) || len(minus(rows, s.rows)) > 0 || byPowerCut && i < p.durable {
 			continue
 		}
-		if !byPowerCut {
+		if s.succeeded = p.succeeded; !byPowerCut {
 			isLater := func(r Row) bool { return p.landed[r.Stamp] > s.at } // unlike what a revived rebuild has removed
 			s.undone = slices.Concat(s.undone, filter(slices.Concat(p.undone, p.rows), isLater))
 			s.succeeded, p.reset = nil, m.tick()
