@@ -3,7 +3,6 @@ package worker
 import (
 	"slices"
 
-	"fletch/internal/cluster/api"
 	"fletch/internal/cluster/plugins"
 )
 
@@ -54,15 +53,13 @@ func (a *agent) has(f file) bool {
 	return here || a.isThisProgram(f.sha256)
 }
 
-// needs reports whether a job's waiting attempts need one of its files. Steps don't open the plugin unless the job has connectors or tables, so a wrong
+// needs reports whether a job's waiting attempts need one of its files. The steps of a plain job with files don't open the plugin, so a wrong
 // input is reported while the plugin is still on its way.
 func (j *job) needs(f file) bool {
 	return f.sha256 != j.order.GetPlugin() || j.hasWaitingTasks() || j.preload || j.stepsNeedPlugin()
 }
 
-func (j *job) stepsNeedPlugin() bool {
-	return slices.ContainsFunc(j.order.GetGraph().GetNodes(), func(n *api.Node) bool { return n.GetConnector() != nil || len(n.GetSource().GetTable()) > 0 })
-}
+func (j *job) stepsNeedPlugin() bool { return j.order.GetGraph().StepsNeedCode() }
 
 // hasFiles reports whether the files that a job's waiting attempts need are here and checked.
 func (a *agent) hasFiles(j *job) bool {

@@ -86,7 +86,7 @@ func (a *agent) hasShare(c *child) bool {
 // canLoseExecutor reports whether ending the job's executor costs only the start of another. One that has performed a step may hold a
 // connector's plan.
 func (j *job) canLoseExecutor() bool {
-	return len(j.attempts) == 0 && (j.child.unused || !j.stepsNeedPlugin())
+	return len(j.attempts) == 0 && (j.child.unused || !j.order.GetGraph().HasConnectorsOrTables())
 }
 
 // askedBytes returns what the job's attempts have asked for, besides the engine's memory.

@@ -43,13 +43,20 @@ func TestExecutorsOfSteps(t *testing.T) {
 	}
 }
 
-// TestStepsAndThePlugin holds the plugin back. A step with files ends meanwhile, while tasks and the steps of connectors and tables wait.
+// TestStepsAndThePlugin holds the plugin back. A step with files ends meanwhile, while tasks and the steps of connectors, tables and
+// runs wait.
 func TestStepsAndThePlugin(t *testing.T) {
-	t.Run("connector", func(t *testing.T) { stepWaitsForPlugin(t, &api.Node{Connector: &api.Connector{}}) })
-	t.Run("table", func(t *testing.T) { stepWaitsForPlugin(t, &api.Node{Source: &api.Input{Table: []byte("latest")}}) })
+	for name, graph := range map[string]*api.Graph{
+		"connector": {Nodes: []*api.Node{{Connector: &api.Connector{}}}},
+		"table":     {Nodes: []*api.Node{{Source: &api.Input{Table: []byte("latest")}}}},
+		"new files": {Nodes: []*api.Node{{Source: &api.Input{OnlyNew: true}}}},
+		"named run": {Run: &api.RunSpec{Id: "monday"}},
+	} {
+		t.Run(name, func(t *testing.T) { stepWaitsForPlugin(t, graph) })
+	}
 }
 
-func stepWaitsForPlugin(t *testing.T, source *api.Node) {
+func stepWaitsForPlugin(t *testing.T, graph *api.Graph) {
 	arrived := make(chan struct{})
 	b := newBench(t, func(c *Config) { c.check = func(string, string, bool) error { <-arrived; return nil } })
 	arrive := sync.OnceFunc(func() { close(arrived) })
@@ -64,7 +71,7 @@ func stepWaitsForPlugin(t *testing.T, source *api.Node) {
 
 	s.start("files", "files_0", 0)
 	s.send(&api.MasterMessage{Message: &api.MasterMessage_Job{Job: &api.JobOrder{
-		Job: "table", Plugin: b.plugin, Args: []string{"ok", "ok"}, Graph: &api.Graph{Nodes: []*api.Node{source}},
+		Job: "table", Plugin: b.plugin, Args: []string{"ok", "ok"}, Graph: graph,
 	}}})
 	list("table")
 	b.until("the orders", func(a *agent) bool { return a.attempts["table_list"] != nil || a.outcomes.has("table_list") })

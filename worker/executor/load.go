@@ -23,6 +23,7 @@ type description struct {
 	*api.Load // without its graph and stages
 	graph     *plan.Graph
 	stages    []plan.Stage
+	needsCode bool // the tasks or steps that follow may call it, so the agent has waited for the plugin
 }
 
 // loaded is the result of loading.
@@ -46,7 +47,7 @@ func (x *executor) load(m *api.Load) error {
 			l.code = &code{steps: &steps.Job{ID: d.Job, Graph: d.graph}}
 		}
 		l.code = &code{steps: l.code.steps.Listed(d.graph), job: l.code.job, closeResources: l.code.closeResources}
-		if l.code.job == nil && d.Plugin != "" && d.needsCode() {
+		if l.code.job == nil && d.Plugin != "" && d.needsCode {
 			l.code, l.err = d.open(x.config.Open)
 		}
 		if l.err == nil && len(d.stages) > 0 {
@@ -55,13 +56,6 @@ func (x *executor) load(m *api.Load) error {
 		x.loaded <- l
 	}()
 	return nil
-}
-
-// needsCode reports whether the tasks or steps that follow may call the job's code. The listing of a run asks the
-// readers of its sources whether files have records.
-func (d *description) needsCode() bool {
-	g := d.graph
-	return len(d.stages) > 0 || d.Preload || g.HasConnectors() || g.HasTables() || g.OnlyNew() || g.Exclusive()
 }
 
 // begin answers Load. If the job was loaded, attempts may follow.
@@ -118,8 +112,9 @@ func descriptionOf(m *api.Load) (*description, error) {
 		return nil, fmt.Errorf("one of these is missing: job %q, directory %q, %d slots, %d cores, %d bytes a line",
 			m.Job, m.Dir, m.Slots, m.Parallelism, m.MaxLineBytes)
 	}
+	needsCode := len(stages) > 0 || m.Preload || m.Graph.StepsNeedCode()
 	m.Graph, m.Stages = nil, nil // they may be large
-	return &description{m, graph, stages}, nil
+	return &description{m, graph, stages, needsCode}, nil
 }
 
 // checkStages checks that the stages fit the graph.

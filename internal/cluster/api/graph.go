@@ -35,6 +35,20 @@ func (m *Graph) Plan() (*plan.Graph, error) {
 	})
 }
 
+// HasConnectorsOrTables reports whether the job's own code plans a source or commits a sink.
+func (m *Graph) HasConnectorsOrTables() bool {
+	return slices.ContainsFunc(m.GetNodes(), func(n *Node) bool {
+		return n.GetConnector() != nil || len(n.GetSource().GetTable()) > 0
+	})
+}
+
+// StepsNeedCode reports whether the job's steps may call its code. The listing of a named or incremental run asks the
+// readers of its sources whether files have records.
+func (m *Graph) StepsNeedCode() bool {
+	isIncremental := slices.ContainsFunc(m.GetNodes(), func(n *Node) bool { return n.GetSource().GetOnlyNew() })
+	return m.HasConnectorsOrTables() || isIncremental || m.GetRun().GetId() != "" || m.GetRun().GetFinishes()
+}
+
 func flagsOf(flags plan.Flags) []*Flag {
 	return Each(slices.Sorted(maps.Keys(flags)), func(name string) *Flag {
 		return &Flag{Name: []byte(name), Digest: []byte(flags[name])}
