@@ -55,13 +55,13 @@ func (u user) host() string {
 func TestWordCountFromArchive(t *testing.T) {
 	r := newRoot(t)
 	archive := r.add(made(t, ".tar.gz"))
-	install := commands(t, "reference/modules.md", "Install from the archive")
+	install := commands(t, "guide/share.md", "Install from the archive")
 	r.newOnlyUser().run(timeout, "ARCHIVE="+archive+"\n"+install+counted)
 }
 
 func TestWordCountFromGit(t *testing.T) {
 	ann := newRoot(t).newOnlyUser()
-	ann.run(timeout, "URL="+ann.host()+"\n"+commands(t, "reference/modules.md", "Install from git")+counted)
+	ann.run(timeout, "URL="+ann.host()+"\n"+commands(t, "guide/share.md", "Install from git")+counted)
 }
 
 // TestWordCountFromHostedModule installs nothing: go.mod takes the library and the command from git.

@@ -23,8 +23,9 @@ func TestDockerfile(t *testing.T) {
 	t.Parallel()
 	blocks := codeBlocks(t, "docs/guide/share.md")
 	dockerfile := blocks[slices.IndexFunc(blocks, func(block []string) bool { return block[1] == "dockerfile" })][2]
+	share := slices.IndexFunc(blocks, func(block []string) bool { return strings.HasPrefix(block[2], "fletch init ") })
 	r := newReader(t)
-	r.run("fletch init alone\nmkdir shared && cd shared && git init --quiet\n" + blocks[0][2])
+	r.run("fletch init alone\nmkdir shared && cd shared && git init --quiet\n" + blocks[share][2])
 
 	for dir, arguments := range map[string]map[string]string{"alone": {}, "shared": {"JOB": "jobs/clicks"}} {
 		b := newImageBuild(t, filepath.Join(r.home, dir), arguments)
