@@ -16,15 +16,33 @@ import (
 	"fletch/internal/base/plan"
 )
 
-// Call applies a function that waits for a service to each record, many records at once. It returns the results in the order of the input,
-// and the records whose calls have failed for good. See docs/guide/calls.md.
+// Call applies a function that waits for a service to each record, many records at once. It returns the results in the
+// order of the input, and the records whose calls have failed for good. See docs/guide/calls.md.
 //
-// The record is the request. It must hold everything that determines the answer, because equal records share one call, one saved result and
-// one IdempotencyKey. f runs on many goroutines at once, and must return when its context ends.
-// If it returns an error, it is called again after a pause: see Final and RetryAfter.
+// The record is the request. It must hold everything that determines the answer, because equal records share one call,
+// one saved result and one IdempotencyKey. f runs on many goroutines at once, and must return when its context ends. If
+// it returns an error, it is called again after a pause: see Final and RetryAfter.
 //
-// If the failures reach no output, the first one fails the job, unless it can be quarantined or CallOptions.MaxFailed allows it. In a job that
-// reads only what is new, MaxFailed does not, because no later run would read the record again.
+// If the failures reach no output, the first one fails the job, unless it can be quarantined or CallOptions.MaxFailed
+// allows it. In a job that reads only what is new, MaxFailed does not, because no later run would read the record
+// again.
+//
+// A panic in f fails the request for good, and a warning gives its location. Retries and pauses are logged at most once
+// a minute.
+//
+// # Failures that reach an output
+//
+// A failure reaches an output if the job quarantines it, or if operators lead from the failures to an output, even a
+// Filter that drops it. A checkpoint, a broadcast or a total that is used as a side input does not count.
+//
+// Named and incremental runs commit the output of the failures first. A retry that computes only the other outputs
+// again skips it, so a failure that may be new fails the job, unless it is quarantined. With CallOptions.Saved and the
+// same Version, earlier failures are recognised and may recur.
+//
+// # Tests
+//
+// Each local.Collect runs the job again for one dataset. To collect both, set CallOptions.MaxFailed, and set Saved to a
+// temporary directory.
 func Call[T, U any](in Dataset[T], f func(ctx context.Context, request T) (U, error), opts CallOptions[T]) (Dataset[U], Dataset[Failure[T]]) {
 	copyRequest, copyResult := clone.Of(reflect.TypeFor[T]()), clone.Of(reflect.TypeFor[U]())
 	each := func(ctx context.Context, request unsafe.Pointer, _ int) (unsafe.Pointer, error) {
@@ -73,13 +91,19 @@ func Final(err error) error {
 	return &call.Error{Err: err, Final: true}
 }
 
-// RetryAfter marks an error of a Call's function as the service's request to slow down. All calls that share a rate limit with this one
-// pause for d, in the whole cluster. If the call has limits with a key, only those pause. If it has no limit, the operator pauses. The call is
-// then made again, which does not count as an attempt. It fails for good once it has been told to wait for more than an hour in all.
+// RetryAfter marks an error of a Call's function as the service's request to slow down. All calls that share a rate
+// limit with this one pause for d, in the whole cluster. If the call has limits with a key, only those pause. If it has
+// no limit, the operator pauses. The call is then made again, which does not count as an attempt. It fails for good
+// once it has been told to wait for more than an hour in all.
 //
-// A request that the service keeps refusing while others succeed stops pausing them, and fails alone. If the service refuses all calls
-// for more than an hour, or says that it will, the job fails; with a key, only the requests of that key do. docs/reference/calls.md has the
-// details. RetryAfter returns nil if err is nil.
+// A request that the service keeps refusing while others succeed stops pausing them, and fails alone. If the service
+// refuses all calls for more than an hour, or says that it will, the job fails; with a key, only the requests of that
+// key do. RetryAfter returns nil if err is nil.
+//
+// Some services refuse a request that can never succeed, such as one larger than the quota. Return [Final] for it if
+// you can recognise it. Otherwise it fails about a minute after the other calls have ended, or after an hour if it is
+// among the last 16 calls and none of them succeeds. With CallOptions.Saved, each task remembers up to 100 such
+// requests, which pause no other calls in later runs.
 func RetryAfter(err error, d time.Duration) error {
 	if err == nil {
 		return nil
@@ -87,10 +111,14 @@ func RetryAfter(err error, d time.Duration) error {
 	return &call.Error{Err: err, After: max(d, call.MinPause)}
 }
 
-// IdempotencyKey returns 32 hexadecimal digits that identify the call whose context ctx is, or an empty string for another context. They
-// follow from the request and from CallOptions.Name and Version, so they are the same in every attempt and in every job. Without a Name
-// they depend on the job's name and on the number of operators before the Call, and the job warns. The key of a batch follows from all its
-// requests: see IdempotencyKeys.
+// IdempotencyKey returns 32 hexadecimal digits that identify the call whose context ctx is, or an empty string for
+// another context. They follow from the request and from CallOptions.Name and Version, so they are the same in every
+// attempt and in every job. Without a Name they depend on the job's name and on the number of operators before the
+// Call, and the job warns. The key of a batch follows from all its requests: see IdempotencyKeys.
+//
+// Adding a Name changes all keys, so do it when no request needs repeating. A key depends on the instants in a request,
+// but not on their zones. Requests that differ only in a zone have one key, but each gets its own call, unless a result
+// is saved for the request in UTC.
 func IdempotencyKey(ctx context.Context) string { return call.Key(IdempotencyKeys(ctx)) }
 
 // IdempotencyKeys returns the key of each request of a CallBatch. Prefer them to the key of the batch if the service allows it, because a

@@ -21,26 +21,45 @@ type CallOptions[T any] struct {
 	Timeout time.Duration
 	// Attempts is how often a call is made before it fails for good. The pauses begin at about 0.2 s and double, up to 30 s. Default: 6.
 	Attempts int
-	// MaxFailed is the share of the different requests that may fail for good, up to 1. If more do, the job fails, as soon as that is
-	// clear. Unless it is 1, the job also fails if all requests without a saved result do and that looks like an outage: see docs/reference/calls.md.
-	// Default: 0.5 if the failures reach an output, and otherwise none. A job that reads only what is new allows none unless they do.
+	// MaxFailed is the share of the different requests that may fail for good, up to 1. If more do, the job fails, as
+	// soon as that is clear. Unless it is 1, the job also fails if all requests without a saved result do and that
+	// looks like an outage. Default: 0.5 if the failures reach an output, and otherwise none. A job that reads only
+	// what is new allows none unless they do.
+	//
+	// Saved results count as successes. It looks like an outage if all errors are HTTP 401. Otherwise the job only
+	// warns if there are fewer than five such requests, if any error is HTTP 404, 410 or 422, or if the service has
+	// answered an earlier run over the same records.
 	MaxFailed float64
 
-	// Saved is a directory, or a prefix in an object store. Results are saved in Saved/Name/Version while the job runs, and requests
-	// whose results are there are not made again. Default: nothing is saved.
+	// Saved is a directory, or a prefix in an object store. Results are saved in Saved/Name/Version while the job runs,
+	// and requests whose results are there are not made again. Default: nothing is saved.
+	//
+	// A task with new results writes a file at least every 0.75 s, and lists all files twice, or nine times in an S3
+	// directory bucket. The calls of a damaged file are made again, with a warning. pyarrow and Polars can read the
+	// files, but Polars refuses strings that are not UTF-8, so keep such results in a []byte.
 	Saved string
-	// MaxAge is how old a saved result may be at the job's time, Job.Submitted. The calls for older ones are made again. Results are removed
-	// at twice that age, unless other jobs that use them have a longer one or none: see docs/reference/calls.md. Default: no limit.
+	// MaxAge is how old a saved result may be at the job's time, Job.Submitted. The calls for older ones are made
+	// again. Results are removed at twice that age. Default: no limit.
+	//
+	// Reuse does not renew a result. The idempotency key stays the same, so choose an age longer than the service
+	// remembers keys.
+	//
+	// If jobs share the directory, removal follows the longest age, until that has been unused for twice as long. After
+	// a run without MaxAge, nothing is removed for 100 days. To apply a shorter age at once, delete the files .keep-*
+	// in the directory.
 	MaxAge time.Duration
 	// Name and Version identify the function, for saved results and for idempotency keys. Change Version when the same request should get a new
 	// answer. Both consist of letters, digits and the signs ._- and begin with a letter or a digit. Saved requires a Name. Default Version: 1.
 	Name, Version string
 
-	// Tasks is how many tasks share the calls, and so the most workers that make them. It is at most Concurrency, and at most 1024. Default: 16.
+	// Tasks is how many tasks share the calls, and so the most workers that make them. It is at most Concurrency, and
+	// at most 1024. Each task buffers a few megabytes, so lower it for large results in little memory. Default: 16.
 	Tasks int
 }
 
-// RateLimit limits how many calls begin in a period, in the whole cluster. They are spread evenly over the period. Retries count.
+// RateLimit limits how many calls begin in a period, in the whole cluster. They are spread evenly over the period. They
+// stay up to 2.5% below the rate, so that a service does not refuse those that were delayed on the way. Retries count.
+// A call that waits holds no core or slot.
 type RateLimit[T any] struct {
 	// Name identifies the limit. All operators of all jobs that use the name share it.
 	Name string
@@ -52,6 +71,8 @@ type RateLimit[T any] struct {
 	// Weight, if set, returns how much of Rate a request uses, such as its tokens. It is called concurrently.
 	Weight func(request T) int
 	// Key, if set, gives each of its results a separate limit, such as one for each host. It is called concurrently.
+	// Paused calls then don't count towards Concurrency, and only a few waiting calls of each key do. So a slow key
+	// delays the others only when its waiting calls fill the memory, at 9 KB each.
 	Key func(request T) string
 }
 

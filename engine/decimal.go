@@ -2,14 +2,17 @@ package engine
 
 import "fletch/internal/base/data/decimal"
 
-// Decimal is an exact number with at most 38 digits, such as an amount of money. P is the number of decimal places. Declare an alias for
-// each type that a job needs:
+// Decimal is an exact number with at most 38 digits, such as an amount of money. P is the number of decimal places.
+// Declare an alias for each type that a job needs:
 //
 //	type Money = engine.Decimal[engine.Places2]
 //
-// The methods Add, Sub, Neg and Times (by an integer) are exact, and so is the function MulExact. The methods Mul and Div round each result to
-// the places of their receiver. Compare with Less, Cmp, Sign or ==. A result with too many digits panics, which fails the job. For all
-// methods, see go doc fletch/internal/base/data/decimal.Decimal.
+// The methods Add, Sub, Neg and Times (by an integer) are exact, and so is the function MulExact. The methods Mul and
+// Div round each result to the places of their receiver. Compare with Less, Cmp, Sign or ==. A result with too many
+// digits panics, which fails the job. For all methods, see go doc fletch/internal/base/data/decimal.Decimal.
+//
+// [ParseDecimal], [MustDecimal] and [DecimalOf] make decimals, and the methods Float64 and String convert them. All
+// rounding is half away from zero. Use Places0 for integers that are too large for an int64.
 type Decimal[P Places] = decimal.Decimal[P]
 
 // Places is the number of decimal places of a Decimal, from 0 to 38. For a number that this package lacks, declare a type:
@@ -41,7 +44,8 @@ func ParseDecimal[D Decimal[P], P Places](text string) (D, error) {
 	return D(d), err
 }
 
-// MustDecimal is ParseDecimal for literals: MustDecimal[Money]("0.05"). It panics if the text is not a valid D.
+// MustDecimal is ParseDecimal for literals: MustDecimal[Money]("0.05"). It panics if the text is not a valid D. It
+// parses the text in each call, so keep it out of functions that run for each record.
 func MustDecimal[D Decimal[P], P Places](text string) D {
 	d, err := decimal.ParseAs[P](text)
 	if err != nil {

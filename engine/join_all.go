@@ -15,7 +15,8 @@ import (
 	"fletch/internal/base/text/truncate"
 )
 
-// JoinAll is the inner join of several datasets, in an order that Fletch chooses. A result has a field for each input, with one of its records:
+// JoinAll is the inner join of several datasets, in an order that Fletch chooses. A result has a field for each input,
+// with one of its records:
 //
 //	type sale struct {
 //		Order    order
@@ -31,13 +32,31 @@ import (
 //		}
 //	})
 //
-// The function only names fields. It is called once, with a placeholder. The conditions are those of [JoinOn]: each [Equal] and [If] takes
-// fields of two different inputs, and the Equals must connect all inputs. They may form cycles, and a dataset may be several of the inputs.
-// The order of the list has no effect, nor does it matter beside which input a condition stands.
+// The function only names fields. It is called once, with a placeholder. The conditions are those of [JoinOn]: each
+// [Equal] and [If] takes fields of two different inputs, and the Equals must connect all inputs. They may form cycles,
+// and a dataset may be several of the inputs. The order of the list has no effect, nor does it matter beside which
+// input a condition stands.
 //
-// Smaller inputs are read first, and their keys filter the larger ones, if possible before those are decoded. So a Filter on an input may
-// not see the records that can't match. The tests of If are called in any order, also with pairs that other conditions rule out. What
-// remains is joined as by JoinOn. Whole records are joined, so give each input a type with only the fields that the job needs.
+// Smaller inputs are read first, and their keys filter the larger ones, if possible before those are decoded. So a
+// Filter on an input may not see the records that can't match. The tests of If are called in any order, also with pairs
+// that other conditions rule out. What remains is joined as by JoinOn. Whole records are joined, so give each input a
+// type with only the fields that the job needs.
+//
+// There may be 2 to 64 inputs. Test one input with a Filter before the join, and three with a Filter after it. A
+// mistake with a placeholder makes JoinAll panic, because it has no job yet that could report it.
+//
+// # The order
+//
+// --explain begins with the order, in which parentheses group the inputs that are joined first. For each input, the
+// job's summary shows the rows that were decoded (ROWS), the results once it has been joined (JOINED), and the rows
+// that each filter has dropped. The plan can be slower than the best order of JoinOns:
+//
+//   - If the conditions form a cycle, two inputs may be paired many-to-many before a third rules out most pairs. The
+//     summary names them. Join the third with the input that it refers to in a JoinOn first.
+//   - A large input with a condition that drops little is read early, and stored. Apply that Filter to the result.
+//   - Inputs that share a Map or a Filter can't filter each other, and are all stored. Give each its own Read and
+//     function.
+//   - In the body of Iterate, the inputs don't filter each other. Join the constant ones before the loop.
 func JoinAll[T any](inputs func(result *T) []Input) Dataset[T] {
 	placeholder := field.Placeholders(reflect.TypeFor[T]())[0]
 	var list []Input

@@ -18,11 +18,23 @@ type Needs struct {
 	MemoryBytes int64
 }
 
-// RunOn makes the operator that has produced d run only on workers that meet the needs, and returns d. The job waits while no worker does.
-// See docs/guide/workers.md.
+// RunOn makes the operator that has produced d run only on workers that meet the needs, and returns d. The job waits
+// while no worker does. See docs/guide/workers.md.
 //
-// The operators between two shuffles run in the same tasks, which need all their labels and the largest of their amounts of memory. Use
-// Repartition to separate an operator from its neighbours. RunOn changes no records and outdates no checkpoint.
+// The operators between two shuffles run in the same tasks, which need all their labels and the largest of their
+// amounts of memory. Use Repartition to separate an operator from its neighbours. RunOn changes no records and outdates
+// no checkpoint.
+//
+// The needs apply to every task that runs the operator, also for the sample of a sort:
+//
+//   - for a grouping, a join or Repartition, to the tasks after the shuffle, or to those that run a broadcast join;
+//   - for an aggregation, SortBy, TopN or MapReduce, to both sides of the shuffle, because both call your functions;
+//   - for Call, to the tasks that make the calls;
+//   - for a function of package graph or minhash, to all its operators, but for a function of your own, only to its
+//     last one.
+//
+// RunOn of the result of Iterate or Checkpoint is an error. A sink runs in the tasks that compute its dataset, unless
+// it shuffles first, as with sink.By and sink.FileSize.
 func RunOn[T any](d Dataset[T], needs Needs) Dataset[T] {
 	d.d.runOn(plan.Needs(needs))
 	return d

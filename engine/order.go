@@ -18,6 +18,26 @@ import (
 )
 
 // Order is one of the criteria by which records are sorted: see Asc and Desc.
+//
+// A key may have any type that a record can have. Keys of groups and joins are equal by the same rules:
+//
+//   - Structs, arrays and slices compare element by element, and maps by their entries in the order of the keys. A nil
+//     slice or map equals an empty one.
+//   - NaN comes last among floats. An empty Optional and a nil pointer come first. Other pointers compare by their
+//     targets.
+//   - A type that is stored by its structure, such as an integer enum, a uuid.UUID or a json.Number, compares by its
+//     underlying value, not by its text.
+//   - A type that encodes itself compares by its encoding: numeric text by value, then other text byte by byte, so
+//     "v10" comes before "v9". A netip.Addr compares by its method Compare, and a type with a codec by its stored
+//     value.
+//   - The values of an any are equal if their types are too. Their order is nil, false, true, numbers by value,
+//     strings, arrays, objects.
+//   - Times compare by instant. If one instant occurs in several zones, the keys of Summarize, Count, Distinct and
+//     Reduce, and agg.Min and agg.Max, get the zone whose name sorts first, and UTC only if there is no other. A group
+//     gets the zone of its first record.
+//
+// A key that an operator returns is normalised: nil slices and maps are empty, and a type that encodes itself is
+// rebuilt from its text.
 type Order[T any] struct {
 	_ [0]*T
 	c criterion
@@ -111,11 +131,13 @@ func (all criteria) columnsWithFields() []held.Criterion {
 	return columns
 }
 
-// TopN returns the first n records in the given order, in that order: TopN(counts, 10, Desc(count), Asc(word)). Equal records are taken in
-// the order of the input.
+// TopN returns the first n records in the given order, in that order: TopN(counts, 10, Desc(count), Asc(word)). Equal
+// records are taken in the order of the input.
 //
-// If the first order just returns a field, and there are only filters between a Parquet file or a table and TopN, the reader skips the rows
-// that can't be among the first n. The filters and the orders' functions may then not see them.
+// If the first order just returns a field, and there are only filters between a Parquet file or a table and TopN, the
+// reader skips the rows that can't be among the first n. The filters and the orders' functions may then not see them.
+// The field must be a number, string, decimal, date or time, which may be Optional. A job that may quarantine records
+// skips no rows, and neither may a build with -race, with -cover or without optimizations.
 func TopN[T any](in Dataset[T], n int, orders ...Order[T]) Dataset[T] {
 	return Dataset[T]{d: in.d.topN(reflect.TypeFor[T](), n, criteriaOf(orders))}
 }

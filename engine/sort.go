@@ -10,12 +10,17 @@ import (
 	"fletch/internal/base/plan"
 )
 
-// SortBy returns the records in the given order: SortBy(orders, Desc(amount), Asc(name)). The order is total: all records of a partition,
-// and so of a part file, come before those of the next one. Equal records keep their order in the input.
+// SortBy returns the records in the given order: SortBy(orders, Desc(amount), Asc(name)). The order is total: all
+// records of a partition, and so of a part file, come before those of the next one. Equal records keep their order in
+// the input.
 //
-// A sample decides how the records are spread over the partitions. If the input files have more than 64 MiB, the operators between the last
-// shuffle and SortBy may run a second time on the sampled part, which is less than a quarter: see docs/reference/execution.md#sort.
-// A long run of equal records may span several partitions.
+// A sample decides how the records are spread over the partitions. If the input files have more than 64 MiB, the
+// operators between the last shuffle and SortBy may run a second time on the sampled part, which is less than a
+// quarter. A long run of equal records may span several partitions.
+//
+// The sample repeats no Call, and counters don't count it. Where it would be a quarter of the input or more, as with
+// compressed files, and for smaller inputs, the records are stored and sampled from there, which doubles the temporary
+// space. The summary calls that step SortBy.keep. A result of up to 4 MiB is one part, unless --partitions is set.
 func SortBy[T any](in Dataset[T], orders ...Order[T]) Dataset[T] {
 	return Dataset[T]{d: in.d.sortBy(reflect.TypeFor[T](), criteriaOf(orders))}
 }

@@ -16,15 +16,26 @@ import (
 	"fletch/internal/base/data/batch"
 )
 
-// Summarize computes several aggregates in one pass, as SQL's GROUP BY does. It returns a record for each key, or exactly one record if there
-// are no keys:
+// Summarize computes several aggregates in one pass, as SQL's GROUP BY does. It returns a record for each key, or
+// exactly one record if there are no keys:
 //
 //	reports := engine.Summarize(sales, func(s *sale, r *report) agg.Columns {
 //		return agg.Columns{agg.Key(&r.Country, &s.Country), agg.Count(&r.Sales), agg.Sum(&r.Revenue, &s.Total)}
 //	})
 //
-// The function only names fields. It is called once, with placeholders, and must name each field of the result. To aggregate a computed
-// value, Map the records first. Package agg has the aggregates. Reading or writing a placeholder fails the job.
+// The function only names fields. It is called once, with placeholders, and must name each field of the result. To
+// aggregate a computed value, Map the records first. Package agg has the aggregates. Reading or writing a placeholder
+// fails the job.
+//
+// That includes a test or an aggregator that has captured a placeholder, which fails when it first uses it, and is
+// never quarantined. On a goroutine that your code has started, the use ends the process with "unexpected fault
+// address". gdb stops even where a correct function takes the address of a field, unless you tell it "handle SIGSEGV
+// nostop noprint pass".
+//
+// Without keys, and directly after a Parquet file or a table, agg.Count uses the statistics of row groups where it can,
+// and so do agg.Min and agg.Max of integers, decimals, dates and times. To count rows without reading any column, read
+// them as struct{}. A large accumulator, such as a histogram, may cost more than GroupByKey if a task sees most keys
+// only a few times.
 func Summarize[T, R any](in Dataset[T], columns func(in *T, result *R) agg.Columns, opts ...Option) Dataset[R] {
 	describe := func(in, result unsafe.Pointer) agg.Columns { return columns((*T)(in), (*R)(result)) }
 	return Dataset[R]{d: in.d.summarize(reflect.TypeFor[T](), reflect.TypeFor[R](), columns != nil, describe, opts)}

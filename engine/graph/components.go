@@ -1,5 +1,5 @@
-// Package graph finds the connected components of a graph of any size. It is built from the public operators of package engine.
-// See docs/reference/training.md#connected-components.
+// Package graph finds the connected components of a graph of any size. It is built from the public operators of package
+// engine. See docs/guide/training.md#connected-components.
 package graph
 
 import (
@@ -13,13 +13,15 @@ import (
 // maxRounds is far more than any graph needs. It only keeps a bug from running for ever.
 const maxRounds = 1000
 
-// Components returns each node once, as a key, with the smallest node of its connected component as the value. An edge connects its key
-// and its value, and may be repeated in either direction. To include a node without neighbours, give it an edge to itself. N may be any
-// type of key, and is ordered as by engine.Asc.
+// Components returns each node once, as a key, with the smallest node of its connected component as the value. An edge
+// connects its key and its value, and may be repeated in either direction. To include a node without neighbours, give
+// it an edge to itself. N may be any type of key, and is ordered as by engine.Asc.
 //
-// The algorithm alternates the steps small-star and large-star of Kiveris et al., "Connected Components in MapReduce and Beyond"
-// (SoCC 2014). A chain of n nodes takes about log2(n) rounds, however they are numbered. Neither a component nor the neighbours of a node
-// have to fit into memory. Components is an engine.Iterate, so it can't be used in the body of another one.
+// The algorithm alternates the steps small-star and large-star of Kiveris et al., "Connected Components in MapReduce
+// and Beyond" (SoCC 2014). A chain of n nodes takes about log2(n) rounds, however they are numbered. Neither a
+// component nor the neighbours of a node have to fit into memory, but one task reads all neighbours of a node. Each
+// round shuffles the edges three times. Components is an engine.Iterate, so it can't be used in the body of another
+// one.
 func Components[N any](edges engine.Dataset[engine.KV[N, N]]) engine.Dataset[engine.KV[N, N]] {
 	keyer, err := batch.KeyerOf[N]()
 	if err != nil {

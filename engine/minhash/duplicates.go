@@ -13,11 +13,25 @@ import (
 	"fletch/internal/base/data/batch"
 )
 
-// Duplicates groups texts that match, directly or through other texts. It returns each key but the smallest of its group, with that
-// smallest key as the value. So engine.AntiJoinOn with the result's Key keeps one record of each group. Different texts need different keys,
-// which may be of any type, and are ordered as by engine.Asc.
+// Duplicates groups texts that match, directly or through other texts. It returns each key but the smallest of its
+// group, with that smallest key as the value. So engine.AntiJoinOn with the result's Key keeps one record of each
+// group. Different texts need different keys, which may be of any type, and are ordered as by engine.Asc.
 //
-// No text is shuffled, only its key, once for each band. The work is linear in the size of a group, which need not fit into memory.
+// No text is shuffled, only its key, once for each band. The work is linear in the size of a group, which need not fit
+// into memory.
+//
+// The key decides which record is kept. This keeps the document with the highest score:
+//
+//	type rank struct {
+//		Loss float64
+//		ID   string // unique
+//	}
+//	texts := engine.Map(docs, func(d document) engine.KV[rank, string] {
+//		return engine.Pair(rank{-d.Score, d.ID}, d.Text)
+//	})
+//	worse := engine.Keys(minhash.Duplicates(texts, minhash.Config{}))
+//	best := engine.AntiJoinOn(docs, worse,
+//		func(d *document, r *rank) engine.Match { return engine.Equal(&d.ID, &r.ID) })
 func Duplicates[K any](texts engine.Dataset[engine.KV[K, string]], c Config) engine.Dataset[engine.KV[K, K]] {
 	c = c.resolved()
 	keyer, err := batch.KeyerOf[K]()
@@ -54,10 +68,12 @@ func connect[K any](_ uint64, keys iter.Seq[K]) iter.Seq[engine.KV[K, K]] {
 	}
 }
 
-// Distinct removes exact and near duplicates. Of each group of texts that match, directly or through other texts, it keeps the longest, and
-// of the records with that text the first. It counts the others as "exact duplicates" and "near duplicates".
+// Distinct removes exact and near duplicates. Of each group of texts that match, directly or through other texts, it
+// keeps the longest, and of the records with that text the first. It counts the others as "exact duplicates" and "near
+// duplicates".
 //
-// The records are shuffled once, and the operators before Distinct run once. The result is not in the order of the input.
+// The records are shuffled once, and the operators before Distinct run once. The function text runs twice for each
+// record, and each band shuffles 24 bytes for it. The result is not in the order of the input.
 func Distinct[T any](records engine.Dataset[T], text func(T) string, c Config) engine.Dataset[T] {
 	keyed := engine.KeyBy(records, func(rec T) digest { return digestOf(text(rec)) })
 	groups := engine.CoGroup(keyed, Duplicates(engine.MapValues(keyed, text), c), collapse[T], engine.Unordered())

@@ -1,11 +1,33 @@
-// Package protobuf lets records, fields, map values and keys be the messages that protoc-gen-go generates. A job imports it for this effect
-// alone, so other jobs don't link the Protocol Buffers library:
+// Package protobuf lets records, fields, map values and keys be the messages that protoc-gen-go generates. A job
+// imports it for this effect alone, so other jobs don't link the Protocol Buffers library:
 //
 //	import _ "fletch/engine/protobuf"
 //
-// A shuffle carries a message in the wire format, with its unknown fields. JSON files have it as protojson writes it. CSV, Parquet and Arrow
-// files have a column for each field. Unknown fields fit into neither, so writing a message that has any is an error. Required fields are
-// never checked. docs/reference/records.md describes the columns and the order of keys.
+// A shuffle carries a message in the wire format, with its unknown fields. JSON files have it as protojson writes it.
+// CSV, Parquet and Arrow files have a column for each field. Unknown fields fit into neither, so writing a message that
+// has any is an error. Required fields are never checked.
+//
+// As keys, messages with only scalars sort by their fields, and others in a fixed but arbitrary order. The JSON reader
+// skips unknown members, and an unknown name of an enum is a failed record. To write a message with unknown fields,
+// generate the code again, or decode it with DiscardUnknown.
+//
+// # Columns
+//
+// Columns are nullable, and have the names of the .proto file. parquetio.Where uses these names, and so does sink.By,
+// except for JSON.
+//
+//   - A message is a struct, a repeated field a list, and a map a map.
+//   - An unset message, optional field or member of a oneof is null. In CSV, an empty string or message is also read as
+//     unset.
+//   - An enum is its name, or its number as text if it has none.
+//   - Timestamp and Duration are stored as time.Time and time.Duration are, and a wrapper such as Int64Value as its
+//     value.
+//   - Any, Struct, Value, ListValue, a message without fields and a recursive field are JSON text. The job must import
+//     the types in an Any.
+//   - Extensions are JSON text in the column _extensions.
+//
+// Read files that lack a newer field with the format's option Partial, and files with other column types into a struct
+// of your own.
 package protobuf
 
 import (
