@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestGuide checks that the guide and the reference quote the examples, which pass the conformance test.
+// TestGuide checks that the guide quotes the examples, which pass the conformance test.
 func TestGuide(t *testing.T) {
 	read := func(name string) string {
 		text, err := os.ReadFile(name)
@@ -15,17 +15,17 @@ func TestGuide(t *testing.T) {
 		}
 		return string(text)
 	}
-	for _, quote := range []struct{ dir, heading, file string }{
-		{"guide", "A source", "example_source_test.go"},
-		{"guide", "A sink", "example_sink_test.go"},
-		{"guide", "Test it", "example_conformance_test.go"},
-		{"reference", "Sources with a position", "example_position_test.go"},
-		{"reference", "Sinks with state", "example_state_test.go"},
+	for _, quote := range []struct{ heading, file string }{
+		{"A source", "example_source_test.go"},
+		{"A sink", "example_sink_test.go"},
+		{"Test it", "example_conformance_test.go"},
+		{"Sources with a position", "example_position_test.go"},
+		{"Sinks with state", "example_state_test.go"},
 	} {
-		_, section, _ := strings.Cut(read("../docs/"+quote.dir+"/connectors.md"), "\n## "+quote.heading+"\n")
+		_, section, _ := strings.Cut(read("../docs/guide/connectors.md"), "\n## "+quote.heading+"\n")
 		_, block, _ := strings.Cut(section, "\n```go\n")
 		if block, _, _ = strings.Cut(block, "```"); block == "" || !strings.Contains(read(quote.file), block) {
-			t.Errorf("the code under %q in the %s is not in %s", quote.heading, quote.dir, quote.file)
+			t.Errorf("the code under %q in the guide is not in %s", quote.heading, quote.file)
 		}
 	}
 }
