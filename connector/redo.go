@@ -8,6 +8,9 @@ import (
 )
 
 // Redo describes the records that a job with --redo or --rebuild replaces.
+//
+// A sink with CheckRedo stores Change.Run with each record. Its CommitWith removes the earlier records in the same
+// atomic action, but keeps the stored values. It fails if some of the run's Records were deleted, and would return.
 type Redo struct {
 	// All says that it replaces all records of the destination. Otherwise it replaces those of Run.
 	All bool

@@ -3,6 +3,39 @@
 //
 // A name without a scheme is a path in the local file system, and so is a file:// URL. A blank import of package s3,
 // gs, az or https adds the scheme of that store, like a database driver.
+//
+// # A job's own credentials
+//
+// If a job's variables and secrets include credentials for a store, its tasks, steps and subprocesses inherit none for
+// that store from the worker or, under fletch run, from the shell. Incomplete credentials fail the job. A variable with
+// the same value as the inherited one does not count. These are credentials:
+//
+//   - for S3, a key ID, secret key or session token, AWS_PROFILE, AWS_WEB_IDENTITY_TOKEN_FILE,
+//     AWS_CONTAINER_CREDENTIALS_*_URI, AWS_SHARED_CREDENTIALS_FILE and AWS_CONFIG_FILE
+//   - for Google, GOOGLE_APPLICATION_CREDENTIALS and CLOUDSDK_CONFIG
+//   - for Azure, a connection string, key or SAS token, a client secret, certificate, password or federated token,
+//     IDENTITY_ENDPOINT and MSI_ENDPOINT
+//
+// The region, the endpoint, certificates, and Azure's account and tenant are still inherited. The settings of the
+// profile that the worker's AWS_PROFILE names are not, so set AWS_ENDPOINT_URL on workers that use an S3-compatible
+// store.
+//
+// A job can select one of the worker's identities by name. AWS_PROFILE alone names a profile in the worker's files,
+// AWS_ROLE_ARN alone uses the worker's web identity, and AZURE_CLIENT_ID alone its workload or managed identity.
+//
+// Secrets that would be sent verbatim to another server are withheld: the web identity if the job redirects STS
+// (AWS_ENDPOINT_URL does, AWS_ENDPOINT_URL_S3 does not), Azure's client secret if it sets AZURE_AUTHORITY_HOST, and the
+// key and SAS token if it names another AZURE_STORAGE_ACCOUNT.
+//
+// # Slow and failing stores
+//
+// An endpoint that has never answered is reported within 20 seconds. A read that is unanswered for a second, and for 8
+// times the usual latency, is sent again, and so is the rest of a stalled download. That adds at most 16 requests, plus
+// one per 20 reads. After 429 or 503, the process halves its concurrency for that bucket, down to 8, and raises it as
+// requests succeed. S3 and Google get 15 minutes to complete an upload.
+//
+// If a store returns errors such as 503 while a cluster lists the inputs, the job is accepted with a warning. If the
+// store is unreachable, or with --resume, fletch submit waits for the listing, even with --detach.
 package storage
 
 import (

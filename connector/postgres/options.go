@@ -21,6 +21,10 @@ func (o writeOption) applyWrite(s *sink) error { return o(s) }
 
 // Connections is an option of Read and Write: the most connections that its tasks have open at once in the whole job. The default is 8.
 // A Read has one more, which holds its snapshot.
+//
+// If max_connections or a CONNECTION LIMIT allows fewer, readers wait until there is room for them and their writers.
+// Renewing a lease briefly takes another connection. A disconnected worker can exceed the limit until it learns that it
+// was declared lost.
 type Connections int
 
 const defaultConnections = 8
@@ -53,6 +57,9 @@ func Where(condition string, args ...any) ReadOption {
 
 // SplitBy divides the rows into ranges of a column that have about equally many rows. Without it, a table is divided by its pages, and a
 // view or a query is not divided. The column may have any type that has an order, and should have an index.
+//
+// It makes one range for each connection or each GiB, and equal values stay in one range. It costs one scan for the
+// quantiles and, without an index, another for each range. See also [Repeatable].
 func SplitBy(column string) ReadOption {
 	return readOption(func(s *source) error {
 		s.splitBy = column
@@ -70,6 +77,9 @@ func Repeatable() ReadOption {
 }
 
 // VisibleRows reads the rows that row-level security shows to the user. Without it, hidden rows fail the job.
+//
+// The check also covers views, queries and functions, and USING (true) without a restrictive policy passes it. The
+// tables that functions use are checked against the user's policies, even if a function is SECURITY DEFINER.
 func VisibleRows() ReadOption {
 	return readOption(func(s *source) error {
 		s.visibleRows = true
@@ -80,6 +90,10 @@ func VisibleRows() ReadOption {
 var errTwoModes = errors.New("give only one of the options Replace and Upsert")
 
 // Replace deletes all rows of the table in the transaction that inserts the job's.
+//
+// The job may read the same table. Replace fails if a BEFORE DELETE trigger or an INSTEAD rule keeps a row, and needs
+// SELECT on tables that have one. Under row-level security, it needs BYPASSRLS, or a DELETE policy with USING (true)
+// and no restrictive policy. It leaves the old space to VACUUM. See also [Cascade].
 func Replace() WriteOption {
 	return writeOption(func(s *sink) error {
 		if s.keys != nil {
@@ -101,6 +115,8 @@ func Cascade() WriteOption {
 
 // Upsert updates the row that has a record's key, and inserts the record if there is none. The key's columns need a unique index. If two
 // records have the same key, the job fails and changes nothing, unless the records consist only of the key, or KeepNewer chooses one.
+//
+// As in SQL, a key with a NULL equals no other. An update keeps the values of the columns that have no field.
 func Upsert(key ...string) WriteOption {
 	return writeOption(func(s *sink) error {
 		switch {
@@ -116,6 +132,9 @@ func Upsert(key ...string) WriteOption {
 
 // KeepNewer makes an Upsert update a row only if the record has a greater value in a column, such as a time or a version. NULL is less than
 // any value. Of several records with the same key, the one with the greatest value counts. If that is a tie, their other values decide.
+//
+// The table's row wins a tie with a record. Records with a NULL in the key are not compared, even under NULLS NOT
+// DISTINCT.
 func KeepNewer(column string) WriteOption {
 	return writeOption(func(s *sink) error {
 		if s.newer != "" || column == "" {
@@ -141,6 +160,16 @@ func RunColumn(name string) WriteOption {
 
 // StagingSchema names the schema in which the rows wait for the commit. The name is written as in SQL. The default is the table's schema,
 // or else the first one on the search path in which the user may create tables.
+//
+// The staging table is unlogged if a publication covers its schema or all tables, or if the database has a logical
+// replication slot and the job lacks this option. Only the job's role, its members and superusers can read it.
+//
+// If the job is killed, the user's next job that writes to the database drops the table: at once if it sees that the
+// process has ended, and otherwise after ten lease terms, or after a day if the job had only just begun. A table whose
+// commit was decided stays until a run completes the commit. A table without a lease stays until you drop it.
+//
+// The state table is created in this schema too. A job does not use the state table of an unrelated role, because that
+// role's triggers would run with the job's privileges.
 func StagingSchema(name string) WriteOption {
 	return writeOption(func(s *sink) error {
 		if s.stagingSchema = name; name == "" {

@@ -18,6 +18,9 @@ import (
 //
 // Until the job ends, the rows are in a staging table. So the user must be allowed to create tables in the table's schema, or in the one
 // that StagingSchema names. A record with a value that does not fit its column fails like a record on which a function panics.
+//
+// To warn of an emptied table, a job with state looks for one row. It skips that if the user lacks SELECT on all rows,
+// the table is locked against readers, or the query takes more than a second.
 func Write[T any](in engine.Dataset[T], url, table string, options ...WriteOption) {
 	connector.Write(in, newSink[T](url, table, options...))
 }

@@ -25,6 +25,9 @@
 // file lacks may come from its directory names, as in year=2026/month=01. Otherwise an Optional or a slice has no value, and any other field is
 // an error. The columns of a file without rows do not matter.
 //
+// A decimal of 39 digits is a failed record, unless its field is a string. Bytes of variable length need a slice or a
+// string, not an array.
+//
 // No field reads unions, intervals, run-end encoded columns, list views or the Int128 and UInt128 of Polars. The other columns of such a file
 // can be read.
 //

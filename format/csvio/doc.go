@@ -63,6 +63,11 @@
 //   - The empty lines of a file with one column are ignored, unless EmptyLines makes them records.
 //   - Quotes enclose fields. For files without quoting, use NoQuotes.
 //
+// Read asks for Escape if a quoted field has two backslashes, unless a "3\" nail" in the first 4 KiB proves Spark's
+// escapes. It asks for NoQuotes or Escape('"') if quotes enclose lines that each have all fields; without tabs, that
+// takes ten lines and three columns. It asks for neither in an output of Fletch. In a file without quotes, NoQuotes
+// also saves reading up to --max-line beyond each range. Of the names of zones, only UTC, GMT and Z need no offset.
+//
 // A number drops the leading zeros of 01067, and a float rounds digits that it can't keep. ExactNumbers makes these errors.
 //
 // A record that can't be read fails the job with the file, the line and the column, unless --max-failed-records

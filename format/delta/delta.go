@@ -1,8 +1,3 @@
-// Package delta reads and writes Delta Lake tables, on disks and in object stores.
-//
-// A job reads one version of a table. The table's log says which Parquet files that version has, and which of their rows are deleted. The
-// package supports all kinds of checkpoint, column mapping, deletion vectors and type widening. It refuses a table that needs a feature that it
-// does not know, and names the feature. See docs/reference/tables.md, and PROTOCOL.md in github.com/delta-io/delta for the format.
 package delta
 
 import (
@@ -73,6 +68,8 @@ func Version(n int64) Option {
 
 // AsOf reads the last version that was committed at or before a time. The time of a commit is its in-commit timestamp, or else the time that
 // its writer has recorded in it. The modification times of files don't matter.
+//
+// Without in-commit timestamps, Spark uses those modification times, and may choose a neighbouring version.
 func AsOf(t time.Time) Option {
 	return source.Own(func(o *options) {
 		o.Select("the version as of " + t.UTC().Format(time.RFC3339Nano))
@@ -82,8 +79,15 @@ func AsOf(t time.Time) Option {
 
 // ReadZone names the time zone of the partition values of the type timestamp that have none, such as "Europe/Berlin",
 // "UTC" or "+08:00". Before Delta Lake 3.3, Spark writes them in its spark.sql.session.timeZone. Without this option, a
-// job that depends on such values fails before any task runs.
-// See docs/reference/tables.md#time-zones-of-delta-lake-partitions.
+// job that reads or tests such values fails before any task runs.
+//
+// The zone does not apply to dates, to timestamp_ntz, or to values that have a zone. Two more kinds of value need no
+// option. Those of delta-rs mean UTC, and are recognized unless the job names a zone. Fletch records the meaning of its
+// own in a tag of each file. fletch head and fletch schema show local times as UTC, and say so.
+//
+// When the clocks are set back, one local time stands for two times, and Spark puts the rows of both into one
+// partition. Fletch reads them as the earlier time, as Spark does, and warns. [ReplacePartitions] fails if it would
+// replace only one of the two.
 func ReadZone(name string) Option {
 	return source.Own(func(o *options) {
 		zone, err := loadZone(name)
@@ -104,4 +108,6 @@ func SkipChanges() Option { return source.Own(func(o *options) { o.SkipChanges =
 
 // AllowMismatch reads, with a warning, a local data file whose size is not the committed one. Rows may be missing or
 // changed then. Without it, the job fails.
+//
+// The file must have no deleted positions.
 func AllowMismatch() Option { return source.Own(func(o *options) { o.AllowMismatch = true }) }

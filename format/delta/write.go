@@ -14,9 +14,17 @@ import (
 
 const writeOp = "delta.Write"
 
-// Write appends the records to the table in a directory, in one commit. Fields find their columns by name, and the rows are partitioned as
-// the table says. The options are Create, ReplacePartitions, WriteZone, and from package sink, Replace, By, FileSize
-// and Natural. See docs/reference/tables.md#writing.
+// Write appends the records to the table in a directory, in one commit. Fields find their columns by name, and the rows
+// are partitioned as the table says. The options are Create, ReplacePartitions, WriteZone, and from package sink,
+// Replace, By, FileSize and Natural. For an existing table, omit sink.By or repeat the table's partitioning. Two
+// outputs of one job can't replace the same rows: use engine.Union.
+//
+// The files are Parquet with zstd, all in one directory. A task begins another one at 256 MiB, or at sink.FileSize. The
+// first 32 columns outside lists and maps get statistics (delta.dataSkippingNumIndexedCols), with up to 64 characters
+// for the bounds of strings, and no bounds in a file where the column has a NaN.
+//
+// Every tenth commit writes a checkpoint (delta.checkpointInterval), unless the table uses V2 checkpoints or statistics
+// as structs. Such a table gets checkpoints only from other writers.
 func Write[T any](in engine.Dataset[T], name string, options ...sink.Option) {
 	tablesink.Write(in, target(name, options), options)
 }
@@ -50,6 +58,10 @@ func ReplacePartitions() sink.Option { return sink.Own(writeOp, tablesink.Partit
 // WriteZone is ReadZone for Write, which fails without it if Spark writes the table's partition values in local time.
 // New values are written in that time too, so that Spark's dynamic overwrite finds them. delta-rs and other engines
 // take such values for UTC, so use it only for tables that Spark writes.
+//
+// If the table's Spark writes UTC, so does Fletch, even with this option. [ReplacePartitions] needs the option while
+// the table has any local time. Floats in partition values are spelled as in Java 19 and later. Earlier versions give a
+// few large numbers more digits, such as 2.0E23.
 func WriteZone(name string) sink.Option {
 	return sink.Own(writeOp, fmt.Sprintf("%s(%q)", writeZone, name))
 }

@@ -47,6 +47,11 @@ func Read(job *engine.Job, pattern string, set ...Option) engine.Dataset[File] {
 //
 // A file fails if f returns an error or panics. It also fails if it is damaged, even if f ignores the reader's error. If a failed file is
 // quarantined, none of its records is in the result. To quarantine only a part of a file, call t.Reject and continue.
+//
+// If f stops early in a member or a decompressed file, the rest is read to verify the checksum. To pass the reader to
+// another program, wait for that program in t.Do. Reading counts as progress. The buffers that f reads into are not
+// accounted for, and a slice keeps its whole buffer in memory, so copy a small part with bytes.Clone before you emit
+// it.
 func Process[T any](job *engine.Job, pattern string, f func(t *engine.Task, file File, r io.Reader, emit func(T)) error, set ...Option) engine.Dataset[T] {
 	if f == nil {
 		set = []Option{source.Own(func(o *options) { o.err = errors.New("the function is nil") })}

@@ -1,9 +1,3 @@
-// Package iceberg reads Apache Iceberg tables of the format versions 1 to 3 whose data is in Parquet files. A job reads one snapshot, without
-// the rows that position deletes, equality deletes and deletion vectors remove. It writes tables of version 2 through a REST catalog.
-// docs/reference/tables.md has the details.
-//
-// The package only interprets metadata: the metadata file, a snapshot's manifest list, and its manifests. Package parquetio reads and writes
-// the data.
 package iceberg
 
 import (
@@ -61,12 +55,41 @@ func (o *options) OpenTable(ctx context.Context, name string) (*probe.Snapshot, 
 	return table.Probe(ctx, name, format, &o.Options)
 }
 
-// Catalog finds the table in the REST catalog at a URL, such as https://example.com/catalog?warehouse=sales. Credentials come from the
-// environment: see docs/reference/catalogs.md.
+// Catalog finds the table in the REST catalog at a URL, such as https://example.com/catalog?warehouse=sales.
+//
+// The login comes from the environment. ICEBERG_TOKEN is a bearer token, which must stay valid while the job runs.
+// ICEBERG_CREDENTIAL is CLIENT_ID:CLIENT_SECRET for OAuth2, or the secret alone.
+//
+// The URL's query parameters are options. They are stored with the job, so none takes a secret:
+//
+//   - warehouse: the table's warehouse
+//   - scope: the OAuth2 scope; by default "catalog"
+//   - oauth2_server: the URL that issues tokens; by default the catalog's /v1/oauth/tokens
+//   - sigv4: the AWS service to sign for, such as glue or s3tables, with credentials as for S3
+//   - region: the signing region; also the bucket's, unless the catalog names one
+//   - s3_endpoint: the URL of the S3 store; by default the catalog's, if it vends credentials
+//   - env: for a second catalog; env=lab reads ICEBERG_LAB_TOKEN and ICEBERG_LAB_CREDENTIAL
+//   - single_writer: true allows writing to a store that ignores conditional writes
+//   - vending: false accesses the files with your own credentials, as needed if the catalog offers only remote signing
+//   - allow_http: true sends credentials unencrypted to the catalog, to oauth2_server and to the catalog's S3 endpoint
+//
+// Vended S3 keys, Google tokens and Azure SAS tokens stay in memory, and are renewed before they expire. If a catalog
+// vends nothing but names an S3 endpoint, that server would see your key ID and session token. So the job fails until
+// you name the endpoint yourself, with s3_endpoint or AWS_ENDPOINT_URL. It also fails if the catalog redirects, or
+// names another server as its uri: name that server yourself.
+//
+// If the catalog sets s3.sse.type to s3, kms or dsse-kms, new files are encrypted in that way, with the key in
+// s3.sse.key. Fletch refuses to write with the type custom, or with gcs.encryption-key or gcs.kms-key-name.
+//
+// For Nessie, use http://HOST:19120/iceberg, with vending=false unless it vends credentials. It shows only the current
+// snapshot. So OnlyNewRows needs to list the metadata directory, and to find the last run's manifest list there. It may
+// stop once files or manifests are deleted or rewritten, also by Spark's merging of manifests.
 func Catalog(url string) Option { return source.Own(func(o *options) { o.catalog = &url }) }
 
 // Where reads only the rows that match a condition, like parquetio.Where. It also skips manifests and files by their partitions and statistics.
 // It names a column of the table, even if that is partitioned by a transform such as day or bucket.
+//
+// Bucket partitions are pruned only by = on strings, bytes and non-negative integers.
 func Where(column, comparison string, values ...any) Option {
 	return source.Own(func(o *options) { o.Where(column, comparison, values) })
 }
@@ -117,4 +140,7 @@ func SkipChanges() Option { return source.Own(func(o *options) { o.SkipChanges =
 
 // AllowMismatch reads, with a warning, a manifest list that has fewer files than its snapshot counts, and a local data
 // file whose size is not the committed one. Rows may be missing or changed then. Without it, the job fails.
+//
+// A file of the wrong size must have no deleted positions. Only sink.Replace writes to a table with such a manifest
+// list. To correct its counts, read it with this option, and write its rows back.
 func AllowMismatch() Option { return source.Own(func(o *options) { o.AllowMismatch = true }) }

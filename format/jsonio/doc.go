@@ -23,10 +23,55 @@
 // omitempty, omitzero, string and embedded structs. A member that is missing or null leaves the zero value. A field with a fletch tag
 // ignores its json tag.
 //
-// Files that were written without regard to tags and methods are read too: a member may have the exact Go name of its
-// field, and a value the form that its structure gives it.
+// Any other struct uses its Go names, even if the types of its fields have tags. An embedded struct is then a member
+// named after its type.
 //
-// docs/reference/json.md lists all differences from encoding/json.
+// sink.By takes a field's Go name, and then writes its value as in CSV (State=2), or its json name, which writes the
+// natural form (state=paid). If a name is both, the json name counts. A record with its own JSON method keeps the
+// partition columns in the file, and the method receives the columns that only directory names have.
+//
+// # Differences from encoding/json
+//
+// The tag options embed and format are refused, and for reading also case:strict. Times are converted to UTC. A
+// registered codec overrides a type's methods. In writing:
+//
+//   - <, > and & are not escaped.
+//   - A type defined from time.Time without methods is a time, not {}.
+//   - Methods with pointer receivers are always used, even for map values.
+//   - A struct uses the methods of an embedded field only if that is its sole field and not a pointer. Otherwise the
+//     embedded value is a member named after its type.
+//   - An unexported field needs the tag fletch:"-".
+//   - An empty json.RawMessage is null. A type with unexported fields and only binary methods is base64.
+//
+// In reading:
+//
+//   - The further forms above are accepted, but an UnmarshalJSON method receives only valid JSON. A json.Number may
+//     have quotes.
+//   - These are errors instead of zeros: null for a record that is a struct or a pointer to one, null for an element
+//     that can't hold it, and an array whose length differs from that of its Go array.
+//   - A []byte must be base64, not an array of numbers or a hexadecimal digest.
+//   - The last of duplicate members wins, even if it is null. Objects are not merged.
+//   - An exact name always beats one in another case. Names are compared in lower case, so ſ is not s.
+//   - With the option string, "null" is not null.
+//
+// # Files that were written without tags
+//
+// A record is also read in its untagged form, which ignores json tags and methods. If the tag's name is missing, the
+// field's exact Go name is used, and a value may have the form that its structure gives it, such as a number for an
+// enum. That form is tried first under the Go name of a renamed field, never under the tag's name, and otherwise after
+// the method. A value that the method rejects is accepted only if the method accepts its tagged form, or expects
+// another kind of JSON. Fields tagged json:"-" are never read.
+//
+// A few cases are ambiguous. Read such files into a struct without json tags or methods. The tagged form is assumed if:
+//
+//   - a field is not renamed, and its method gives the untagged value another meaning, such as cents as dollars
+//   - every Go name in the object is also a json name, as when two fields swap names
+//   - a string field with the option string is not renamed, and holds quoted text
+//
+// The untagged form is assumed if:
+//
+//   - a json.RawMessage field is not renamed, and holds the base64 of valid JSON
+//   - another program's file uses a renamed field's exact Go name, with a value that fits
 //
 // # Writing
 //

@@ -49,6 +49,8 @@ func (*options) ReadsText() {}
 // RecordsAt("data", "items") for {"data": {"items": [...]}}. The array may have any size. Other members are skipped,
 // and null holds no records. A file may have several such objects, and arrays of them where the path expects one. The
 // names must match exactly. An object that lacks one is a failed record. One task reads all of a file.
+//
+// --max-line limits only the elements. A truncated object yields its complete records, and a failed one.
 func RecordsAt(name string, more ...string) Option {
 	return source.Own(func(o *options) { o.path = append([]string{name}, more...) })
 }

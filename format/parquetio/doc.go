@@ -26,7 +26,14 @@
 // it: any integer, float or decimal is read into any field that holds it, and a null of any type into any Optional. An engine.Date is also
 // read from a timestamp at midnight in UTC, and from a STRING such as 2026-05-01. The columns of a file without rows do not matter.
 //
-// If the footer says that Spark or Hive wrote dates or timestamps in their legacy calendar, they are rebased as these programs do it.
+// A plain INT64 is also read into a time.Duration, as nanoseconds, if the file has no Arrow schema. In the JSON of a
+// VARIANT, shredded or not, members are sorted by name. Its dates, times, UUIDs, NaN and infinities become strings, and
+// its binary values base64.
+//
+// If the footer says that Spark or Hive wrote dates or timestamps in their legacy calendar, they are rebased as these
+// programs do it. That changes dates before 15 October 1582, and timestamps with a zone before 1900. Timestamps are
+// rebased in the footer's zone, or else in UTC. If the machine does not know that zone, the job fails at the first
+// value that needs it.
 //
 // # Reading
 //
@@ -40,6 +47,13 @@
 // themselves or come from a writer with known defects.
 //
 // All encodings are read, and all codecs but LZO. Metadata is validated, so a damaged file is an error.
+//
+// Each column that is read needs memory for one page and one dictionary, often 1 or 2 MiB. With less, pages are read
+// repeatedly, and the summary says so.
+//
+// Large files are split among tasks, even within row groups. In a file with 8 or more row groups, those of up to 64 MiB
+// stay whole, unless they exceed --split-size, the job sorts the rows or uses Checkpoint, Sample or MapBatches, or
+// tasks outnumber them (four to one, if no function such as Map processes the rows).
 //
 // A record that can't be read fails the job with the file, the row and the column, unless --max-failed-records quarantines it.
 //
@@ -57,4 +71,11 @@
 // Pages are compressed with zstd. They have checksums, statistics and an index, so that readers can skip them. A row group has about 128 MiB in
 // the file, and less with over 4,096 columns. Its pages are spilled if they do not fit into memory. There is a file for each task, and no
 // _metadata file.
+//
+// Only the plain and dictionary encodings are used, which every reader supports. A float column with NaN gets no bounds
+// in that row group, because readers would use them to skip the NaN. A file with dates or timestamps declares the
+// Gregorian calendar, so Spark reads early dates correctly in any rebase mode.
+//
+// An array such as [384]float32 is a list of a fixed size in pyarrow and Polars. It is a plain list if it or an
+// enclosing struct is nullable, because older versions of pyarrow can't read a null of a fixed size.
 package parquetio

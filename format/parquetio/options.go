@@ -50,6 +50,18 @@ func newOptions(set []Option) *options {
 //
 // This is faster than engine.Filter: the other columns are decoded only for the rows that match, and parts of a file that can't match, by
 // their statistics or Bloom filters, are not read. A value that can't be compared, such as a string with a number, fails the job.
+//
+// Values are compared as follows:
+//
+//   - Integers, floats and decimals compare by value. A FLOAT counts as the decimal that it prints as, unless it is
+//     compared with a constant and its field is a float64. NaN matches only !=.
+//   - A date counts as midnight in UTC.
+//   - A UUID compares with text if its field is a string, with 16 bytes if it is a []byte, and otherwise with either.
+//   - Conditions see stored values. For a field with a codec, or an enum that is read with source.Natural, pass the
+//     stored form, such as "PAID".
+//
+// The planner may repeat a scan that a job uses twice. It never repeats one that has an "if" condition, or a field that
+// a codec or a method decodes.
 func Where(column, comparison string, values ...any) Option {
 	return source.Own(func(o *options) {
 		c, err := where.Parse(column, comparison, values)

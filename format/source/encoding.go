@@ -16,6 +16,9 @@ import (
 // Encoding names the encoding of text, CSV or JSON files that have no byte order mark, by its IANA name: for example
 // "windows-1252", "iso-8859-15", "shift_jis" or "utf-16le". Bytes that are no character in it are an error. Without the
 // option, bytes pass unchanged. So they do with "utf-8", which also reads files that look like UTF-16.
+//
+// UTF-16 without a mark is an error unless this option names it. An invalid byte fails the job or, for CSV in a code
+// page such as Windows-1252, only its record.
 func Encoding(name string) Option {
 	e, err := ianaindex.IANA.Encoding(name)
 	if err != nil || e == nil {

@@ -82,6 +82,36 @@ func FileNameField[O ~Option](set ...O) string { return newOptions(set).fileName
 //
 // FileName needs a reader with the method Place(row int) (file string, offset int64), and batches that each come from one file. They may
 // have any values in the field's column, or lack it.
+//
+// # The reader
+//
+// The source's Open returns a reader of one split, with these methods:
+//
+//   - Next() (arrow.Record, error) returns a batch or io.EOF. It opens the split's Files with storage.OpenRange, blocks
+//     only inside Task.Do, and collects records in a batch.Builder.
+//   - Position(row int) string locates a row of the last batch, for messages.
+//   - Close() error is called once, even after an error.
+//   - BytesRead() int64 is optional, and feeds the progress and the summary.
+//
+// Pass an unparsable record to Task.Reject, and return an error unless it is quarantined. The task is retried unless
+// the error has the class fault.Permanent. Return engine.Damaged for a truncated or corrupt file. If records precede
+// their checksum, set engine.Source.Verify.
+//
+// Some options need the format's help. For [Column], read the columns of [Codec]. For [Natural], check [IsNatural]. For
+// [Encoding], give your settings an empty method ReadsText(), and decode each file by its Encoding.
+//
+// # Options of your own
+//
+// Declare an option type, which accepts the shared options too:
+//
+//	type settings struct{ width int }
+//
+//	type Option = source.OptionOf[settings]
+//
+//	func Width(n int) Option { return source.Own(func(s *settings) { s.width = n }) }
+//
+// Let Read take ...Option, and fill its settings with [Configure]. Put every option that changes the records, including
+// Natural, in engine.Source.Options, so that a resumed job does not use a stale checkpoint.
 func Apply[T any, O ~Option](s engine.Source[T], set ...O) engine.Source[T] {
 	format, _ := any(O(nil)).(owner)
 	return engine.Source[T](newOptions(set).apply(engine.Source[struct{}](s), reflect.TypeFor[T](), format))

@@ -1,9 +1,3 @@
-// Package source provides the input options that all formats share, as in
-//
-//	csvio.Read[sale](job, "sales/", source.InDirectories("year", "=", 2026), csvio.Delimiter(';'))
-//
-// Each format has its own type of option, so the compiler refuses csvio.Delimiter in parquetio.Read. The options of this package can be
-// assigned to all of these types. Formats of your own can have the same options: see Apply. docs/reference/inputs.md describes the options.
 package source
 
 import (
@@ -57,6 +51,9 @@ func Also(patterns ...string) Option {
 //	prefix       with one string
 //
 // Empty strings and missing values (nil) share one directory name, which is read if either matches.
+//
+// Comparisons follow the type of the column's field. A value of the wrong kind, such as day=unknown for a date, matches
+// only !=. The option also works for text and whole files, whose records have no such columns.
 func InDirectories(column, comparison string, values ...any) Option {
 	return func(o *options) {
 		t, err := where.Parse(column, comparison, values)
@@ -76,6 +73,10 @@ func InDirectories(column, comparison string, values ...any) Option {
 // FileName fills a string field of each record with the name of its file: the absolute path, the URL without a store's options, or
 // "standard input". The field is named like its column, and is not read from the files, even if they have such a column. The records of
 // textio.ReadLines and of package fileio have the name without this option.
+//
+// The field must be a top-level string or Optional[string], and not the only field. JSON records that are maps or have
+// an UnmarshalJSON method are not supported. With csvio.NoHeader, the field takes no position. parquetio.Where rejects
+// it: use the pattern, or engine.Filter.
 func FileName(field string) Option {
 	return func(o *options) {
 		if field == "" || o.fileName != "" {
@@ -88,15 +89,42 @@ func FileName(field string) Option {
 // OnlyNewFiles reads only the files that the job's outputs have not consumed in earlier runs. Each output stores the list of these files in
 // the same atomic action as its records. So all outputs must append or upsert, and be directories, PostgreSQL tables or connectors that store
 // state. A consumed file that has changed is an error. See docs/guide/runs.md.
+//
+// A glob such as in/* must not change its meaning between runs. So the job fails in two cases, until the glob ends in a
+// slash or no longer matches the directories:
+//
+//   - It matches only directories, and the job has consumed files, but none in these.
+//   - It matches new files but no consumed one, and directories that still have consumed files.
 func OnlyNewFiles() Option { return func(o *options) { o.onlyNew = true } }
 
-// KeepBeforeDamage keeps the whole records before the damage of a file that --max-failed-records quarantines. Without it, such a file
-// contributes no records. See "Damaged files" in docs/reference/inputs.md.
+// KeepBeforeDamage keeps the whole records before the damage of a file that --max-failed-records quarantines. Without
+// it, such a file contributes no records. It keeps:
+//
+//   - of truncated compressed text, the complete records, although no checksum covers the last ones
+//   - of corrupt compressed text, only the earlier members of gzip, because corruption may begin long before it is
+//     found
+//   - of a WARC file that ends within a record, the earlier records
+//   - of Parquet and Arrow, the row groups or batches before the damaged one, but nothing of a file without a valid
+//     footer
 func KeepBeforeDamage() Option { return func(o *options) { o.keepBeforeDamage = true } }
 
 // TablesAsFiles reads the files of a Delta Lake, Iceberg or Hudi table, or of a Spark streaming output, as they are, with any deleted,
 // outdated or uncommitted rows. Without it, such an input is an error unless its metadata proves that the files hold the current rows.
 // Package fileio always reads the files as they are.
+//
+// Without the option, these are accepted:
+//
+//   - A Delta Lake table whose log is complete from version 0, without deletion vectors or mapped column names, if the
+//     pattern matches only live files and none is missing.
+//   - An Iceberg table without delete files or renamed columns, if the count and size of the data files match the
+//     current snapshot of the highest metadata version, and InDirectories would not misread names such as p=a+b.
+//   - A Spark streaming output, if the pattern matches only committed files and none is missing. Unless the job reads
+//     all of it, only the files in its root and its partition directories count as belonging to it.
+//
+// A table is rejected above 10,000 commits, 128 MiB of log or 500,000 files. In a store, the check takes up to four
+// concurrent listings for each directory above the input.
+//
+// The option also reads a part of another job's output whose size differs from that in its _SUCCESS.
 func TablesAsFiles() Option { return func(o *options) { o.tablesAsFiles = true } }
 
 // Natural reads types as they describe themselves, as sink.Natural writes them: columns by the names of json tags, an enum or a UUID from its

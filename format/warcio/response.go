@@ -29,6 +29,10 @@ var ErrNotHTTP = errors.New("the record does not hold an HTTP response")
 // from the body. If that is damaged or decompresses to more than 16 MiB, the error comes with the status and the header. A body that ends
 // early is not an error if the record has the header WARC-Truncated. A body that the crawler has decoded under its
 // original headers is returned as it is stored. The first segment of a divided record is an error.
+//
+// Two kinds of decoded body can't be told from damage, and are errors. One is binary data of an unknown format under
+// deflate or br. The other is a text under chunked whose first line ends in CRLF and is a hexadecimal number larger
+// than the rest.
 func (r Record) Response() (Response, error) {
 	resp, ok := parseResponse(r.Content)
 	for ok && resp.Status < 200 && strings.HasPrefix(resp.Body, "HTTP/") { // such as 100 Continue

@@ -1,8 +1,3 @@
-// Package warcio reads web archives: WARC 1.0 and 1.1 (ISO 28500), and the WET and WAT files of Common Crawl, which have the same format.
-// Read returns their records, and Record.Response decodes the HTTP response in one.
-//
-// Files may be compressed as a whole or record by record. One task reads all of a file, because only the lengths of the earlier records
-// show where a record begins: an archive may contain another one. docs/reference/formats.md says what is accepted.
 package warcio
 
 import (

@@ -9,6 +9,9 @@
 //
 // Objects are read and listed by the store's JSON API, and uploaded in chunks by its XML API, which is the only one that keeps them invisible
 // until they are complete. Incomplete uploads cost money until a lifecycle rule of the bucket deletes them (AbortIncompleteMultipartUpload).
+//
+// The option billing_project needs the permission serviceusage.services.use on that project. By default, the quota
+// project of the credentials pays, if they have one.
 package gs
 
 import (

@@ -14,6 +14,34 @@
 //   - piece_mib: the size of all chunks of an upload, from 5 to 4096 MiB; an object has at most 10,000
 //   - encryption: s3, kms or dsse-kms, to encrypt new objects otherwise than by the bucket's default
 //   - kms_key: the ID or ARN of the KMS key for new objects
+//
+// Files are uploaded in chunks of 8 MiB, which grow after 54 GiB. Chunks take up to an eighth of the process's memory,
+// and spill to temporary files beyond that. To add a CRC32 to uploads, set
+// AWS_REQUEST_CHECKSUM_CALCULATION=when_supported, on a cluster for the workers. Unlike in AWS's tools, the default is
+// when_required, because many compatible stores reject these checksums.
+//
+// # Kinds of buckets
+//
+//   - A directory bucket (Express One Zone) needs the region, and the permission s3express:CreateSession.
+//   - Cloudflare R2 needs chunks of equal size, so they don't grow there: set piece_mib for files above 78 GiB.
+//   - A table bucket (S3 Tables) allows neither listing nor deleting. Use it through its Iceberg catalog.
+//   - Object Lock needs no option. Uploads carry Content-MD5 once the bucket demands it.
+//
+// # Compatible stores
+//
+// Unless the endpoint is that of AWS, Google, Azure or Cloudflare R2, a job probes the conditional writes of each
+// output's bucket. The probe writes and deletes three small objects probe-* in the output's _temporary/ or the table's
+// _fletch/. It does not test If-Match on deletes and on missing objects, which MinIO ignores. A job that creates an
+// Iceberg table learns its store from the catalog, so the empty table exists when the job is refused.
+//
+// The option single_writer=true, which all stores take, allows appends and tables where conditions are ignored. Fletch
+// then checks each condition with a request of its own, and reads its commit back. A commit that is overwritten after
+// that is lost without an error. The job fails if one of its parts is missing or, unless it appends, if another job's
+// parts are there: remove the output, and write it again. In a table, Fletch deletes no data file and no
+// _fletch/state-*, because a late commit may name them.
+//
+// Long listings fetch later pages speculatively, which adds up to 50% plus 16 requests. A store that lists in byte
+// order must treat start-after as a position in that order.
 package s3
 
 import (
