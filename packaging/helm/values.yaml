@@ -15,7 +15,8 @@ commonAnnotations: {}
 # A Secret whose key "secret" has the file that fletch secret create writes. Default: helm install creates one.
 # Set this if you apply the output of helm template, as Argo CD does. Each rendering would have a new secret.
 existingSecret: ""
-# A Secret whose key "secret" has what fletch secret worker prints. Default: a small pod derives it from the cluster's secret.
+# A Secret whose key "secret" has what fletch secret worker prints. Default: a small pod derives it from the cluster's secret, and
+# may patch only its own Secret. With an external CA, this is required, and must include a worker's certificate.
 existingWorkerSecret: ""
 
 # The address for commands, the HTTP API and the dashboard.
@@ -35,7 +36,8 @@ master:
     # Default: the cluster's default class.
     className: ""
   # Let the leader annotate the workers' pods, so that scaling down removes those first that hold nothing. The masters may then patch all
-  # pods of the namespace. Default: false, but an upgrade keeps what is installed.
+  # pods of the namespace. Default: false, but helm upgrade keeps what is installed, so set false to revoke the right. helm template and
+  # Argo CD can't see what is installed.
   podDeletionCost: null
   # Flags of fletch master, without the dashes.
   settings:
@@ -82,7 +84,8 @@ worker:
   # The volume for blocks, spills and the jobs' code, such as a generic ephemeral volume. Default: an emptyDir.
   storage: {}
   disk:
-    # The size of that volume, such as 100Gi. A worker uses up to 90% of it. Default: no limit.
+    # The size of that volume, such as 100Gi. A worker uses up to 90% of it, so that a job fails before the kubelet evicts the pod.
+    # Default: no limit.
     limit: ""
     # The ephemeral storage that a pod with an emptyDir requests. Default: the limit.
     request: ""
@@ -104,6 +107,7 @@ worker:
   volumeMounts: []
   podLabels: {}
   podAnnotations: {}
+  # For the namespace sandbox: {seccompProfile: {type: Localhost, localhostProfile: fletch.json}}
   podSecurityContext: *restricted
   securityContext: {}
   priorityClassName: ""
@@ -119,17 +123,22 @@ worker:
 
 # Further Deployments of workers, by name. Each inherits the values of "worker" and, under that key, those of "autoscaling". Its workers
 # have its name as a label. Example: {gpu: {settings: {dedicated: true}, autoscaling: {maxReplicas: 4}}}
+# Maps are merged, but lists, "storage" and "serviceAccount" are replaced. An empty value, such as nodeSelector: {}, clears the inherited
+# one. The Deployment is RELEASE-worker-NAME. Changing the labels or memory of an autoscaled pool restarts the masters, one at a time.
 pools: {}
 
 networkPolicy:
   # Admit only connections from the release's own pods, and from the peers below.
   enabled: false
-  # Peers that may reach the masters. kubectl port-forward needs none.
+  # Peers that may reach the masters. kubectl port-forward needs none. Example: [{ipBlock: {cidr: 10.20.0.0/16}}]
   clientsFrom: []
   # Peers that may read the metrics. Required if these are enabled.
   metricsFrom: []
   # Egress rules. If there are any, the pods reach only each other, DNS, and what the rules allow.
+  # Masters need any trace collector, and the Kubernetes API for the credential's pod and for podDeletionCost.
   masterEgress: []
+  # Workers need the stores, their credential provider, and the services that jobs call.
+  # Example: [{to: [{ipBlock: {cidr: 10.30.0.0/24}}], ports: [{port: 443}]}]
   workerEgress: []
 
 metrics:
@@ -141,6 +150,7 @@ metrics:
     labels: {}
 
 # Needs KEDA, and a Prometheus that scrapes the masters with the labels "namespace" and "pod". Enables the metrics.
+# With another autoscaler, set master.settings.worker-kinds instead.
 autoscaling:
   enabled: false
   # Required: the URL of that Prometheus.
