@@ -29,6 +29,15 @@ func AllowEqualFiles[T any](in Dataset[T]) {
 //
 // If the job does not use local.Parse, give the last flag as --name=value. Otherwise its value can't be told from an
 // argument without a flag, and counts as one.
+//
+// If the value of an ignored flag goes into rows, a redo or rebuild uses today's value.
+//
+// These changes need no declaration:
+//   - the order and spelling of flags, and the spelling of a path;
+//   - a password in a URL, a connection string or a flag of that name;
+//   - another path of an output or of the only incremental input, but not of a lookup table;
+//   - an argument such as delta:PATH that comes or goes with its output. With local.Parse, so may a flag that only
+//     names such a path.
 func (j *Job) IgnoreFlags(names ...string) { j.ignoredFlags = append(j.ignoredFlags, names...) }
 
 // graphWithFlags returns the graph of a valid job with its Flags, which depend on the working directory.

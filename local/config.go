@@ -51,6 +51,10 @@ type Config struct {
 	Overwrite bool
 	// RunID names the run. A later call with the same name joins the run, finishes it, or reports that it has succeeded: see
 	// docs/guide/runs.md. Default: each call is a new run.
+	//
+	// A name has up to 250 bytes of printable text, and never expires, but the run record remembers only 100 failed
+	// runs. It belongs to the job and its outputs: two commands that each have an output of their own are different
+	// runs.
 	RunID string
 	// Lease is how long the job's outputs stay reserved if the process stops. Default: 30 seconds.
 	Lease time.Duration
@@ -75,9 +79,36 @@ type Config struct {
 	// It is for the same jobs as Adopt, and can't be combined with it.
 	Reread bool
 	// Redo replaces the rows of the run RunID with what the job makes of the current contents of that run's inputs.
+	//
+	// A redo has the Submitted time of its run, and takes the place of its unfinished commit. It uses no earlier
+	// checkpoints, but does use the saved results of calls. Arguments other than the run's need Adopt. It reads the
+	// run's files, also after a move within the input, or the same range of a table or connector. The redo of a load
+	// reads all files that the arguments name now. These must include the run's files and, if it appends, no other
+	// run's.
+	//
+	// In a directory, it replaces the run's parts, of which it checks only the sizes, and the run's lines in
+	// _quarantine.jsonl unless they were edited. In Iceberg and Delta Lake, it replaces the run's files, except in
+	// partitions that later runs have replaced. A database needs postgres.RunColumn, or a connector's CheckRedo. An
+	// output that each run replaces stays as it is if a later run has replaced it.
+	//
+	// A redo stops, and says what to do instead, if:
+	//   - an input is gone, or a later delivery has taken its name;
+	//   - the run's files were compacted, replaced or given deletes, or were not recorded. An Iceberg delete file that
+	//     does not name a single data file counts for all older files of its partition;
+	//   - it would remove files from a table with delta.appendOnly, or erase other writers' files in a partition;
+	//   - another run has written rows from the same input, or the job was renamed since;
+	//   - the run was a load that upserts, and incremental runs have followed;
+	//   - the run was an unnamed load, and a database kept no state yet;
+	//   - it reads another job's redone table, whose history since the run has expired, or has another commit that may
+	//     have changed those rows.
 	Redo bool
 	// Rebuild replaces all rows of the outputs with what the job makes of all its input, as a new run with the name
 	// RunID. It is for jobs that read only new files or rows.
+	//
+	// A rebuild ignores MaxNewFiles. If the job reads a new directory each day, pass their parent. It may change a
+	// directory's format and sink.By, clears its quarantine, and refuses one with data files of other programs. In
+	// Iceberg and Delta Lake, compacted files count as the job's only while the table's history shows where they came
+	// from.
 	Rebuild bool
 	// Check finds a bug that small inputs hide: a fold, such as agg.Fold, whose result depends on which task folds which
 	// values. The job then fails, and the error names the operator. Check makes a job slower, so it is meant for tests.

@@ -15,6 +15,8 @@ import (
 // Runs describes the runs of a job from its outputs, and the input that is not yet read. With config.RunID, it
 // describes only that run, if there is one, with its inputs and files. It changes nothing, and may be called while the
 // job is running. An output that can't be read is no error, but is in the result's Errors.
+//
+// An unnamed run is listed under its time. Outputs that are named after the job's time are found only with a RunID.
 func Runs(ctx context.Context, job *engine.Job, config Config) (out report.Runs, err error) {
 	err = withSteps(ctx, job, config, func(s *steps.Job) (err error) {
 		out, err = s.Runs(ctx)
@@ -37,6 +39,10 @@ func FindRuns(ctx context.Context, job *engine.Job, config Config, file string) 
 // Abandon gives up the unfinished run config.RunID, so that it no longer holds up later runs. The run may have been one
 // on a cluster. Without a RunID, it removes what unknown runs have left. confirm is asked before anything is removed
 // that can't be computed again. If it is nil or returns false, nothing changes, and the result is an error.
+//
+// What is staged in an unreachable output stays until a later run reaches it, or the run is abandoned again. If the
+// table that holds the run record is gone, nothing is left to abandon: remove it from the job, and redo the runs that
+// the other outputs lack.
 func Abandon(
 	ctx context.Context, job *engine.Job, config Config, confirm func(question string) bool,
 ) (out report.Abandoned, err error) {

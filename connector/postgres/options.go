@@ -148,6 +148,26 @@ func KeepNewer(column string) WriteOption {
 // RunColumn names a text column in which the commit stores the run that has written a row, as JOB/NAME. It is NULL if
 // the job has neither a run name nor a position. The record has no field for it. An Upsert appends " +" once another
 // writer has had the same key. Without this option, a run that has appended or upserted rows can't be redone.
+//
+// A redo replaces the rows that have the run in this column, including your own updates of them. To protect a row, set
+// its column to NULL: it then counts as deleted. Like Replace, a redo or rebuild blocks other writers during its
+// commit, fires triggers, and may need Cascade. It scans the table, and needs SELECT and DELETE on all rows, and UPDATE
+// for an upsert.
+//
+// The redo of an append or of Replace stops if the table has more or fewer rows of the run than it wrote. A rebuild, or
+// the redo of Replace, stops at a row that is not known to be a run's. They don't need this option, but without it,
+// they stop after any UPDATE, rewriting ALTER TABLE or restore from a dump.
+//
+// To keep the column current, each Upsert first joins its keys with the table, and updates the column of the rows that
+// it finds, which fires triggers. The redo of an upsert updates the run's rows, deletes those that it no longer
+// produces, and upserts its other records. Rows of later runs stay, except that KeepNewer chooses the greater version,
+// and on a tie the earlier run. That redo stops in these cases, of which --explain finds only the last two:
+//   - It drops a row marked " +", or lowers its version, because the other writer's value is gone.
+//   - It would overwrite a row without a run.
+//   - It would gain a key, although rows of the run were deleted. If any of the run's records has lost against a row or
+//     been overwritten, the deletion of any marked row counts too.
+//   - The run, or a later one, wrote the table without Upsert and RunColumn.
+//   - Keys have NULLs under NULLS NOT DISTINCT.
 func RunColumn(name string) WriteOption {
 	return writeOption(func(s *sink) error {
 		if s.runColumn != "" || name == "" {

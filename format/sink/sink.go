@@ -73,6 +73,10 @@ func CommitByManifest() Option {
 // over the original's consumed files, positions and names of runs, so the jobs that have appended to the original can continue with it. With
 // Replace, original may be the output itself. The job then fails if anything is appended while it runs, or if a part
 // has a column that the job does not read. To drop a column, read it, and Map the records to a narrower type.
+//
+// The job must keep the original's format and By, and have no other output. It may sort or remove records. A damaged
+// file or an overlong record fails it even with --max-failed-records. _quarantine.jsonl is not copied, so move it away
+// before you compact in place. The runs whose parts were compacted can't be redone.
 func CopyOf(original string) Option {
 	return func(o *options) {
 		if original == "" {

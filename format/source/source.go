@@ -90,6 +90,14 @@ func FileName(field string) Option {
 // the same atomic action as its records. So all outputs must append or upsert, and be directories, PostgreSQL tables or connectors that store
 // state. A consumed file that has changed is an error. See docs/guide/runs.md.
 //
+// A file is identified by its path and its version: the size, and the modification time or a store's ETag. So a new
+// directory each day may have the same file names. A consumed file may be deleted, or moved on its disk with its
+// modification time.
+//
+// A new file stops the job if it begins with the content of another one, judged by the first 32 KiB after
+// decompression: see engine.AllowEqualFiles. Files without records are exempt, such as a CSV header alone. In WARC,
+// fileio and your own formats, only empty files are.
+//
 // A glob such as in/* must not change its meaning between runs. So the job fails in two cases, until the glob ends in a
 // slash or no longer matches the directories:
 //

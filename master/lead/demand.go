@@ -11,7 +11,7 @@ import (
 	"fletch/master/schedule"
 )
 
-// Demand is what an autoscaler needs to know: see docs/reference/cluster.md.
+// Demand is what an autoscaler needs to know: see docs/reference/api.md#demand.
 type Demand struct {
 	Load
 	Holders []string      `json:"holders"` // the workers with outputs that are still needed

@@ -1,6 +1,6 @@
 // Package secretargs recognises secrets in a job's arguments, by their form and by the names of flags. Masters store
-// such arguments masked, and workers mask their values in what the job reports. docs/reference/dashboard.md lists the
-// rules. This package is not an API.
+// such arguments masked, and workers mask their values in what the job reports. docs/guide/security.md gives the
+// limits. This package is not an API.
 package secretargs
 
 import (

@@ -3,7 +3,7 @@
 //
 // Prepare makes a command start with a process that calls Enter, which sets up the sandbox and starts the program. There are two kinds of sandbox.
 // With user namespaces, that process stays as their init process, and a Masker can hide more directories while the program runs. Landlock works where
-// namespaces are forbidden, as in most containers, but hides less: docs/reference/security.md compares them. This package is not an API.
+// namespaces are forbidden, as in most containers, but hides less: SECURITY.md compares them. This package is not an API.
 package confine
 
 import (

@@ -1,6 +1,6 @@
 // Package repair is the part of decide.Decide that says what a redo or a rebuild replaces and reads, or why it can't be
 // exact. Find chooses the ledger entries, and Target.Range and Target.Choose their inputs. It is pure. The rules:
-// docs/reference/runs.md#repairs.
+// docs/guide/runs.md#redo-a-run, and the comments of Redo and Rebuild in local.Config.
 package repair
 
 import (
