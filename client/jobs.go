@@ -169,7 +169,7 @@ func (c *Client) list(ctx context.Context, r *api.ListJobsRequest) (jobs []Job, 
 }
 
 // Watch calls see whenever a job has changed, at most several times a second, until the job has ended. It returns the
-// ended job.
+// ended job. Only that has counters and advice: use Job for those of a running job.
 func (c *Client) Watch(ctx context.Context, id string, see func(report.Job)) (Job, error) {
 	var last Job
 	open := func(ctx context.Context, master api.ClusterClient) (grpc.ServerStreamingClient[api.Job], error) {

@@ -23,8 +23,15 @@ func taskOf(t *exec.Task, op *exec.Operator) *Task { return &Task{t, op} }
 // Context ends when the attempt is cancelled. Pass it to calls that wait.
 func (t *Task) Context() context.Context { return t.task.Context }
 
-// Add adds n to a counter of the job. The summary shows the totals, without attempts whose results were not used. The number of counters is
-// limited: the attempt fails if there are more than a thousand names, or if a name is longer than 256 bytes.
+// Add adds n to a counter of the job. The summary, fletch job status and the dashboard show the counters, and local.Run
+// and local.CollectReport return them.
+//
+// No task counts twice. A finished task counts with the attempt whose result is used, so the totals of a job that has
+// succeeded are exact. Any other task counts with its oldest running attempt, about a second late. So a counter of a
+// running job falls when a task starts over. A job that fails or is cancelled keeps what it had counted by then, which
+// includes the attempt that has failed it. Until a job has succeeded, it shows only the first 2000 names.
+//
+// The attempt fails if it has more than a thousand names, or if a name is longer than 256 bytes.
 func (t *Task) Add(counter string, n int64) { t.task.Count(counter, n) }
 
 // Warn adds a warning to the job's summary, which shows it even if the job runs quietly. Equal texts are shown once, and only those of

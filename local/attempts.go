@@ -91,12 +91,12 @@ func (l *loop) slotFreed() {
 
 // end applies the outcome of an attempt.
 func (l *loop) end(ctx context.Context, e ended) error {
-	spec, ordered := l.reads[e.id], l.running[e.id].Ordered
+	spec, r := l.reads[e.id], l.running[e.id]
 	delete(l.running, e.id)
 	delete(l.reads, e.id)
 	l.taskScheduler.End(e.id)
 	if e.err != nil {
-		return l.fail(ctx, e, ordered)
+		return l.fail(ctx, e, r)
 	}
 	if err := l.apply(state.Commit{Attempt: e.id, Result: masked(e.result), At: time.Now()}); err != nil {
 		return ignoreStale(err)
@@ -106,18 +106,18 @@ func (l *loop) end(ctx context.Context, e ended) error {
 }
 
 // fail applies the failure of an attempt. If its input is lost or damaged, the source is planned again.
-func (l *loop) fail(ctx context.Context, e ended, ordered time.Time) error {
+func (l *loop) fail(ctx context.Context, e ended, r *attempt.Running) error {
 	job := l.job()
 	counts := job.Fence(e.id) == nil
 	if counts && errors.Is(e.err, plan.ErrLost) && job.Stages[e.id.Stage].Connector != "" {
-		return l.apply(l.replan(ctx, l.failure(e, ordered)))
+		return l.apply(l.replan(ctx, l.failure(e, r)))
 	}
 	e.err = l.ofTempDir(e.err)
 	l.causes[e.id] = e.err
 	if class := fault.ClassOf(e.err); class == fault.Retryable || class == fault.FetchFailed {
 		l.config.Log.Warn("an attempt failed", "attempt", e.id, "class", class, "error", e.err)
 	}
-	f := l.failure(e, ordered)
+	f := l.failure(e, r)
 	if counts && len(f.Lost) > 0 {
 		l.freed.addTo(&f, job)
 	}
@@ -151,7 +151,7 @@ func ignoreStale(err error) error {
 }
 
 // failure describes a failed attempt, with the producers whose blocks it could not read.
-func (l *loop) failure(e ended, ordered time.Time) state.Fail {
+func (l *loop) failure(e ended, r *attempt.Running) state.Fail {
 	f := state.Fail{
 		Attempt: e.id,
 		Class:   fault.ClassOf(e.err),
@@ -159,7 +159,7 @@ func (l *loop) failure(e ended, ordered time.Time) state.Fail {
 		Ending:  state.EndingOf(e.err),
 		Damaged: errors.Is(e.err, plan.ErrDamaged),
 		At:      time.Now(),
-		Ordered: ordered,
+		Ordered: r.Ordered,
 	}
 	if lost, ok := errors.AsType[*shuffle.LostError](e.err); ok {
 		for _, attempt := range lost.Attempts {
@@ -170,6 +170,7 @@ func (l *loop) failure(e ended, ordered time.Time) state.Fail {
 	}
 	if f.Ends(l.job()) {
 		f.Running = l.unfinished()
+		f.Counters = l.counters(state.Counted{Attempt: e.id, Counters: r.Progress.Counters(), Ended: true})
 	}
 	return f
 }
@@ -187,6 +188,15 @@ func (l *loop) unfinished() (all []state.Ordered) {
 		})
 	}
 	return all
+}
+
+// counters returns the job's counters for a command that ends it. They include the running attempts, and others.
+func (l *loop) counters(others ...state.Counted) map[string]int64 {
+	attempts := others
+	for id, r := range l.running {
+		attempts = append(attempts, state.Counted{Attempt: id, Counters: r.Progress.Counters()})
+	}
+	return mask.Own().Counters(l.job().Counters(attempts...))
 }
 
 // unwind cancels the running attempts and waits for them. Those that do not end in time are abandoned.

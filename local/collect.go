@@ -19,17 +19,25 @@ import (
 	"fletch/internal/base/plan"
 	"fletch/internal/base/text/terminal"
 	"fletch/internal/driver/rerun"
+	"fletch/report"
 )
 
 // Collect computes a dataset in this process, with the default configuration. It returns the records in the order of
 // their parts. The sinks of the dataset's job are not written. It is meant for tests, and for programs whose results
-// fit into memory. The warnings of its tasks go to slog's default logger.
+// fit into memory. The warnings of its tasks go to slog's default logger. For its counters, see CollectReport.
 func Collect[T any](ctx context.Context, in engine.Dataset[T]) ([]T, error) {
 	return CollectWith(ctx, in, Config{})
 }
 
 // CollectWith is Collect with a configuration. Warnings go to config.Log if that is set.
 func CollectWith[T any](ctx context.Context, in engine.Dataset[T], config Config) ([]T, error) {
+	records, _, err := CollectReport(ctx, in, config)
+	return records, err
+}
+
+// CollectReport is like CollectWith, but also returns the job's report, even after an error. So a test can check the
+// counters and the warnings. The report covers only the operators that the dataset needs, and has no outputs.
+func CollectReport[T any](ctx context.Context, in engine.Dataset[T], config Config) ([]T, report.Job, error) {
 	codec, err := batch.CodecOf[T]()
 	path := "mem:collect-" + rand.Text()
 	var zoned *batch.RowCodec // the frames stay in this process, so they need no definitions of zones
@@ -43,30 +51,31 @@ func CollectWith[T any](ctx context.Context, in engine.Dataset[T], config Config
 		},
 	})
 	if err := cmp.Or(job.Err(), err); err != nil { // the job's error names the operator
-		return nil, err
+		return nil, report.Job{}, err
 	}
 	var logged rerun.Warnings
 	if config.Log != nil {
 		config.warned = &logged
 	}
 	done, err := Run(ctx, job, config)
+	done.Outputs = nil
 	if err != nil {
-		return nil, err
+		return nil, done, err
 	}
 	for _, text := range logged.Add(done.Warnings...) {
 		cmp.Or(config.Log, slog.Default()).Warn(terminal.Line(text))
 	}
 	parts, ok := publish.MemParts(path)
 	if !ok {
-		return nil, errors.New("collect: the result is gone")
+		return nil, done, errors.New("collect: the result is gone")
 	}
 	var out []T
 	for _, part := range parts {
 		if out, err = appendPart(out, codec, part); err != nil {
-			return nil, fmt.Errorf("collect: %w", err)
+			return nil, done, fmt.Errorf("collect: %w", err)
 		}
 	}
-	return out, nil
+	return out, done, nil
 }
 
 func appendPart[T any](out []T, codec *batch.Codec[T], part []byte) ([]T, error) {

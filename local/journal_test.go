@@ -24,6 +24,7 @@ func TestJournalOfAFailure(t *testing.T) {
 		case 0:
 			task.Add("begun", 1)
 		case each:
+			task.Add("waits", 1)
 			return task.Do(func() error {
 				tell()
 				<-task.Context().Done()
@@ -55,7 +56,8 @@ func TestJournalOfAFailure(t *testing.T) {
 	if outcomes[1] != journal.Unfinished || outcomes[2] != journal.Failed || len(r.Attempts) != 3 {
 		t.Errorf("the attempts are %+v", r.Attempts)
 	}
-	if finished := outcomes[0] == journal.OK; finished != (r.End.Counters["begun"] == 1) { // its end may come after the failure
-		t.Errorf("the first task is %s, and the counters are %v", outcomes[0], r.End.Counters)
+	// The end of the first task may come after the failure.
+	if counters := r.End.Job.Counters; counters["waits"] != 1 || outcomes[0] == journal.OK && counters["begun"] != 1 {
+		t.Errorf("the first task is %s, and the counters are %v", outcomes[0], counters)
 	}
 }

@@ -147,7 +147,10 @@ func (l *loop) handleEvents(ctx context.Context) error {
 			l.show()
 		case <-cancelled:
 			cancelled = nil
-			err = l.apply(state.Cancel{Job: l.id, Reason: context.Cause(ctx).Error(), At: time.Now(), Running: l.unfinished()})
+			err = l.apply(state.Cancel{
+				Job: l.id, Reason: context.Cause(ctx).Error(), At: time.Now(),
+				Running: l.unfinished(), Counters: l.counters(),
+			})
 		}
 	}
 	l.unwind()

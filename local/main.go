@@ -268,10 +268,14 @@ func show(ctx context.Context, result io.Writer, job *engine.Job, config Config)
 	}
 	unshown := out
 	unshown.Warnings = config.warned.Add(out.Warnings...)
-	if err == nil && !config.Quiet && !config.JSON {
-		render.Summary(os.Stderr, unshown)
-	} else {
+	switch {
+	case config.Quiet || config.JSON || errors.Is(err, errClosedPipe):
 		render.Warnings(os.Stderr, unshown)
+	case err != nil:
+		render.PartialCounters(os.Stderr, out)
+		render.Warnings(os.Stderr, unshown)
+	default:
+		render.Summary(os.Stderr, unshown)
 	}
 	if config.JSON {
 		failed := render.JSON(result, out)

@@ -45,7 +45,7 @@ func (l *leader) inspectJob(ctx context.Context, id string) (s *state.Job, runni
 }
 
 // job describes a job as the leader knows it. It does so outside the loop, because many clients may watch a job with
-// many attempts. Progress bars show no advice, so a watched job has it only at its end.
+// many attempts. Progress bars show neither advice nor counters, so a watched job has them only at its end.
 func (l *leader) job(ctx context.Context, id string, watched bool) (*api.Job, error) {
 	s, running, waits, err := l.inspectJob(ctx, id)
 	if err != nil {
@@ -56,6 +56,7 @@ func (l *leader) job(ctx context.Context, id string, watched bool) (*api.Job, er
 	}
 	j := view.Job(s, running, time.Now())
 	if j.Waits = waits; !watched || s.Status.Ended() {
+		j.Counters = view.Counters(s, running)
 		l.advise(ctx, s, &j, running)
 	}
 	out := putJob(s, j)
@@ -231,7 +232,12 @@ func (s *clusterServer) CancelJob(ctx context.Context, r *api.CancelJobRequest) 
 		return nil, err
 	}
 	cancel := state.Cancel{Job: r.GetId(), Reason: "cancelled by " + nameOf(ctx, r.GetUser()), User: userOf(ctx, r.GetUser())}
-	if err := l.do(ctx, func() { cancel.At, cancel.Running = time.Now(), l.lead.Unfinished(cancel.Job) }); err != nil {
+	err = l.do(ctx, func() {
+		cancel.At = time.Now()
+		cancel.Running = l.lead.Unfinished(cancel.Job)
+		cancel.Counters = l.lead.Counters(cancel.Job)
+	})
+	if err != nil {
 		return nil, err
 	}
 	err = l.apply(ctx, cancel)

@@ -347,7 +347,8 @@ func (s *web) job(ctx context.Context, r *http.Request) (any, error) {
 	}{jobResponseOf(known, attempts, waits), []attemptResponse{}}
 	l.advise(ctx, known, &out.Job, attempts)
 	if !known.Status.Ended() {
-		view.AddCounts(&out.Job, known)
+		out.Counters = view.Counters(known, attempts)
+		view.AddTallies(&out.Job, known)
 		out.Holdings = s.holdings(ctx, known)[known.ID].Report()
 	}
 	for _, a := range attempts[:min(len(attempts), maxRunning)] {

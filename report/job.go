@@ -29,7 +29,7 @@ type Job struct {
 	State           State            `json:"state"`
 	Stages          []Stage          `json:"stages"`
 	Outputs         []Output         `json:"outputs"`
-	Counters        map[string]int64 `json:"counters"`             // the user's counters
+	Counters        map[string]int64 `json:"counters"`             // the user's counters: see engine.Task.Add
 	Warnings        []string         `json:"warnings,omitempty"`   // about its inputs and outputs, and of its tasks
 	FailedRecords   int64            `json:"failed_records"`       // records that were quarantined
 	Quarantine      string           `json:"quarantine,omitempty"` // the file with these records
@@ -57,7 +57,7 @@ type Job struct {
 	Repair string `json:"repair,omitempty"`
 	// EarlierOutputs are those that an earlier try of the run has published. They are not among Outputs.
 	EarlierOutputs []EarlierOutput `json:"earlier_outputs,omitempty"`
-	// Joins are those that have run, in the order of the job's code. Like Counters, they are set once the job has succeeded.
+	// Joins are those that have run, in the order of the job's code. They are set once the job has succeeded.
 	Joins []Join `json:"joins,omitempty"`
 }
 

@@ -28,6 +28,9 @@ type attempt struct {
 	stopBy     time.Time // when it must have ended; zero unless it was stopped
 	stuck      bool      // it was stopped because it finished no record
 	reason     string    // why it was stopped
+
+	counted *api.AttemptCounters // the latest of its executor; nil if it has counted nothing
+	sentAt  time.Time            // when a heartbeat has last carried its counters
 }
 
 // isStep reports whether the leader has ordered a step, which is handled like an attempt. The leader limits its time.
@@ -150,6 +153,7 @@ func (a *agent) progressed(c *child, m *api.ProgressReport) {
 		t.fileBytes = p.GetFileBytes()
 		a.metrics.calls.advance(&t.calls, p.GetCalls().Plan())
 	}
+	a.noteCounters(c, m.GetCounted())
 }
 
 // ended handles an executor's report that an attempt has ended.
@@ -204,6 +208,10 @@ func (a *agent) fail(t *attempt, err error) {
 
 // finish ends an attempt.
 func (a *agent) finish(t *attempt, m *api.AttemptEnded) {
+	m.Counted = nil
+	if m.GetError() != nil {
+		m.Counted = t.counted
+	}
 	delete(a.attempts, t.name)
 	delete(t.job.attempts, t.name)
 	t.job.waiting = slices.DeleteFunc(slices.Clone(t.job.waiting), func(w *attempt) bool { return w == t }) // a copy, as failWaiting ranges over it
@@ -246,6 +254,7 @@ func (a *agent) heartbeat(repeat time.Duration) beat {
 			m.Progress = append(m.Progress, &api.AttemptProgress{Attempt: name, Rows: t.rows, Bytes: t.bytes, FileBytes: t.fileBytes, Calls: api.CallCountsOf(t.calls)})
 		}
 	}
+	m.Counted = a.dueCounters(time.Now())
 	m.Stores, m.Usage, m.Jobs = a.storeStatuses(), a.usageReport(), a.jobUsages()
 	return beat{m, more}
 }

@@ -72,6 +72,9 @@ func (e *jobEnvironment) maskMessage(m *api.ExecutorMessage) {
 	if stack := m.GetStack(); stack != nil {
 		stack.Text = e.mask.Text(stack.GetText())
 	}
+	for _, counted := range m.GetProgress().GetCounted() {
+		counted.Counters = e.mask.Counters(counted.GetCounters())
+	}
 	for _, s := range m.GetTraffic().GetStores() {
 		s.Store, s.Answer = e.mask.Text(s.GetStore()), e.mask.Text(s.GetAnswer())
 	}

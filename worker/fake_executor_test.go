@@ -219,6 +219,11 @@ func (x *fakeExecutor) perform(attempt, script string, stop <-chan struct{}) err
 			fmt.Println("opening the plugin")
 			select {}
 		}
+	case "count": // reports a counter with this name, and fails when it is stopped
+		counted := []*api.AttemptCounters{{Attempt: attempt, Counters: map[string]int64{rest: 3}}}
+		x.send(&api.ExecutorMessage{Message: &api.ExecutorMessage_Progress{Progress: &api.ProgressReport{Counted: counted}}})
+		<-stop
+		return errors.New("was told to stop")
 	case "print":
 		fmt.Println(rest)
 	case "log":

@@ -69,7 +69,7 @@ func (o *outcomes) names(epoch uint64) (names []string) {
 	return names
 }
 
-// heartbeatBytes is approximately how many bytes of ends one message carries.
+// heartbeatBytes is approximately how many bytes of ends one message carries, and how many of counters.
 const heartbeatBytes = 1 << 20
 
 // take returns the outcomes to send now: those that were not sent within repeat. more says that others are left.

@@ -108,6 +108,9 @@ func (v *viewer) follow(ctx context.Context, c *cli.Context, cluster *client.Cli
 			return err
 		}
 	}
+	if j.State != report.Succeeded && !v.json && !v.quiet {
+		render.PartialCounters(c.App.ErrWriter, j.Job)
+	}
 	hint := ""
 	switch {
 	case c.Command.Name == "submit":

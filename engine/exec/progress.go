@@ -16,7 +16,13 @@ type Progress struct {
 	// Waits is set while the attempt waits for memory that others hold, or for calls, each of which has a deadline.
 	Waits atomic.Bool
 	Calls CallProgress
+
+	// counters are those of the latest run that has counted, except for searches: these count the same records again.
+	counters atomic.Pointer[counters]
 }
+
+// Counters returns what the user's code has counted so far, or up to its failure; nil if it has counted nothing.
+func (p *Progress) Counters() map[string]int64 { return p.counters.Load().values() }
 
 // CallProgress is a plan.CallCounts that many goroutines change.
 type CallProgress struct {

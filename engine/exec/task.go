@@ -132,7 +132,7 @@ type Task struct {
 	failure error   // of the last call of Run or Guard
 	run             // the state of the run in progress
 
-	counters               map[string]*int64
+	counters               *counters // nil until the first Count
 	metrics                plan.Metrics
 	frequent               []plan.Frequent
 	folded                 []*plan.Folded

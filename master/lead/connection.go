@@ -237,6 +237,7 @@ func (l *Coordinator) Heartbeat(now time.Time, c *Connection, s *api.Heartbeat) 
 			}
 		}
 	}
+	c.worker.observeCounters(s.GetCounted())
 	l.observeStores(now, c.worker, s.GetStores())
 	l.observeUsage(c.worker, s.GetJobs())
 	l.hearProbes(now, c, s.GetProbed())

@@ -19,7 +19,7 @@ func (l *Coordinator) Running(job string) []view.Attempt {
 		if id.Job == job {
 			running = append(running, view.Attempt{
 				Name: a.name, Stage: id.Stage, Task: id.Task, Worker: a.worker.id, Ordered: a.since(),
-				Rows: a.rows, Bytes: a.bytes, FileBytes: a.fileBytes, Calls: a.calls,
+				Rows: a.rows, Bytes: a.bytes, FileBytes: a.fileBytes, Calls: a.calls, Counted: a.counted(),
 			})
 		}
 	}

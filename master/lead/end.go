@@ -25,6 +25,7 @@ func (l *Coordinator) end(now time.Time, c *Connection, e *api.AttemptEnded) {
 	if a.deciding {
 		return // the earlier report will be acknowledged
 	}
+	a.counters = finalCounters(e)
 	if a.disk = e.GetError().GetDisk(); a.disk == api.Error_CROWDED_OUT {
 		l.excuseCrowdedOut(now, c, a)
 		return
@@ -87,6 +88,7 @@ func (l *Coordinator) decideThen(a *attempt, command state.Command, then func(no
 		l.host.Read(func(s *state.Machine) { j = s.Job(a.id.Job) })
 		if j != nil && fail.Ends(j) {
 			fail.Running = l.Unfinished(j.ID)
+			fail.Counters = l.Counters(j.ID, a.counted()) // a new leader may not list it as running
 			command = fail
 		}
 	}

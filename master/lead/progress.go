@@ -37,7 +37,8 @@ func (l *Coordinator) watchJob(now time.Time, j *job) {
 	}
 	if j.late(now) && !s.Decided && !j.expiring {
 		j.expiring = true
-		l.host.Propose(state.Expire{Job: s.ID, At: now, Running: l.Unfinished(s.ID)}, func(time.Time, state.Outcome, error) { j.expiring = false })
+		expire := state.Expire{Job: s.ID, At: now, Running: l.Unfinished(s.ID), Counters: l.Counters(s.ID)}
+		l.host.Propose(expire, func(time.Time, state.Outcome, error) { j.expiring = false })
 	}
 	l.announce(now, j, j.outages.Tick(now))
 	l.releasePlans(j)

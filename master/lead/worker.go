@@ -49,10 +49,11 @@ type attempt struct {
 	rows, bytes int64
 	fileBytes   int64
 	calls       plan.CallCounts
-	deciding    bool           // its end is proposed
-	disk        api.Error_Disk // of its failure
-	recalled    bool           // see schedule.Stop
-	moves       int            // state.Job.Moves when it was ordered; zero if that is unknown
+	counters    map[string]int64 // the latest that its worker has reported; replaced, but never changed
+	deciding    bool             // its end is proposed
+	disk        api.Error_Disk   // of its failure
+	recalled    bool             // see schedule.Stop
+	moves       int              // state.Job.Moves when it was ordered; zero if that is unknown
 }
 
 // since returns the earliest known time at which the attempt existed.

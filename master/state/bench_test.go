@@ -9,7 +9,7 @@ import (
 )
 
 // planned returns a machine with one job of n source tasks that write an exchange of 256 partitions.
-func planned(b *testing.B, n int) (*Machine, *Job) {
+func planned(b testing.TB, n int) (*Machine, *Job) {
 	g, _ := parseGraph(b, "read 0\nshuffle 256 0\nwrite 1")
 	m := New()
 	o, err := m.Apply(Planner.Submit(Submit{ID: "a", Graph: g, Splits: map[int][]plan.Split{0: make([]plan.Split, n)}}))

@@ -56,6 +56,8 @@ type Fail struct {
 	At      time.Time
 	Ordered time.Time // as in Commit
 	Running []Ordered // as in Cancel; only if the failure Ends the job
+	// Counters are as in Cancel, and include those of this attempt; only if the failure Ends the job.
+	Counters map[string]int64
 }
 
 // Ends reports whether the failure would end the job as it is now.
@@ -151,7 +153,7 @@ func (j *Job) blame(t *Task, c *Fail) *Job {
 			times = fmt.Sprintf(" failed %d times, the last time", n)
 		}
 		why.Message = fmt.Sprintf("stage %d, task %d%s: %s", t.Stage, t.Index, times, c.Message)
-		j = j.end(Failed, &why, c.At)
+		j = j.end(Failed, &why, c.At).keepCounters(c.Counters)
 	}
 	return j
 }

@@ -106,6 +106,8 @@ type Cancel struct {
 	At     time.Time
 	// Running are the attempts that end with the job. They are for its journal.
 	Running []Ordered
+	// Counters are Job.Counters with those attempts. Without them, the job keeps those of its committed tasks.
+	Counters map[string]int64
 }
 
 func (c Cancel) apply(m *Machine) (Outcome, error) {
@@ -126,14 +128,16 @@ func (c Cancel) change(j *Job) (*Job, error) {
 	} else if err != nil {
 		return j, err
 	}
-	return j.end(Cancelled, &Failure{Class: fault.Cancelled, Message: cut(c.Reason, maxMessage), At: c.At}, c.At), nil
+	why := Failure{Class: fault.Cancelled, Message: cut(c.Reason, maxMessage), At: c.At}
+	return j.end(Cancelled, &why, c.At).keepCounters(c.Counters), nil
 }
 
 // Expire fails a job whose deadline has passed. It is refused once the commit is decided.
 type Expire struct {
-	Job     string
-	At      time.Time
-	Running []Ordered // as in Cancel
+	Job      string
+	At       time.Time
+	Running  []Ordered        // as in Cancel
+	Counters map[string]int64 // likewise
 }
 
 func (c Expire) apply(m *Machine) (Outcome, error) { return m.change(c.Job, c.change) }
@@ -146,7 +150,7 @@ func (c Expire) change(j *Job) (*Job, error) {
 	if err := j.open(); err != nil {
 		return j, err
 	}
-	return j.end(Failed, &why, c.At), nil
+	return j.end(Failed, &why, c.At).keepCounters(c.Counters), nil
 }
 
 // The machine refuses Cancel and Expire once a commit is decided. But the owner may know that every try of the commit

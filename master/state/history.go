@@ -63,8 +63,12 @@ type Output struct {
 func (j *Job) Compact() *Job {
 	after := *j
 	after.summary = &summary{}
+	after.lastCounters = nil
+	if counters := j.Counters(); len(counters) > 0 || j.Status == Succeeded {
+		after.summary.counters = counters
+	}
 	if j.Status == Succeeded {
-		after.summary.counters, after.summary.outputs = j.Counters(), j.Outputs()
+		after.summary.outputs = j.Outputs()
 		after.summary.tallies = j.Tallies()
 	}
 	after.Quarantined = j.compactQuarantine()

@@ -163,6 +163,8 @@ type Job struct {
 	splits    map[int][]plan.Split // nil if the job has ended and they take much memory
 	exchanges []exchange           // those that a stage writes, in the order of nodes
 	summary   *summary             // set once the job has ended, when its tasks are dropped
+	// lastCounters are those of the command that has ended the job, if that has any. Compact moves them to the summary.
+	lastCounters map[string]int64
 }
 
 // Name returns the name that the author gave the job.
@@ -287,23 +289,8 @@ func (j *Job) Parts() map[int][]plan.Part {
 	return parts
 }
 
-// Counters returns the sums of the user's counters over the committed attempts. Of ended jobs, only those that
-// succeeded have them. The cost grows with the number of tasks.
-func (j *Job) Counters() map[string]int64 {
-	if j.summary != nil {
-		return j.summary.counters
-	}
-	sums := make(map[string]int64)
-	for _, s := range j.Stages {
-		sums = s.addCounters(sums)
-	}
-	for _, l := range j.Loops {
-		sums = addCounters(sums, l.Current.Counters)
-	}
-	return sums
-}
-
-// Tallies is like Counters, for warnings, votes and the rows of joins.
+// Tallies returns the sums of warnings, votes and the rows of joins over the committed attempts. Of ended jobs, only
+// those that succeeded have them. The cost grows with the number of tasks.
 func (j *Job) Tallies() (sums tally.Counts) {
 	if j.summary != nil {
 		return j.summary.tallies

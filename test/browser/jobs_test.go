@@ -27,7 +27,7 @@ func TestRunning(t *testing.T) {
 	b.do(chromedp.SendKeys(chromedp.CSS("select"), kb.Home)) // all
 	b.follow("<b>slow</b> job")
 	b.sees(id, "Stage 0", `Process\s+unruly/main.go:\d+`, "4 of 8 tasks", `Stage 0\s+running for`, "Timeline", "still running", `INFO\s+split [^\n]*number=0`)
-	b.sees(`Counters\s+Of the tasks that have finished.\s+splits\s+4`, `What to do.*Task [4-7] of stage 0 on worker w\d has not finished after`)
+	b.sees(`Counters\s+So far, including the running tasks.\s+splits\s+8`, `What to do.*Task [4-7] of stage 0 on worker w\d has not finished after`)
 	b.sees("--name '<b>slow</b> job' --wait", "CPU time")
 	b.holds("!document.querySelector('.graph').innerText.includes('%')")
 	b.click(".attempts td button")
@@ -62,7 +62,7 @@ func TestCancel(t *testing.T) {
 	harness.Must(t, err)
 	b.do(chromedp.SendKeys(chromedp.CSS(`[aria-label="cancel `+id+`"]`), kb.Enter))
 	b.follow("unruly")
-	b.sees("cancelled", "Why it was cancelled", "CPU time", `tasks did not finish: [\d, ]*4, 5, 6, 7\.`, "still running when the job ended", `Counters\s+Of the tasks that have finished.\s+splits`)
+	b.sees("cancelled", "Why it was cancelled", "CPU time", `tasks did not finish: [\d, ]*4, 5, 6, 7\.`, "still running when the job ended", `Counters\s+Up to the cancellation.\s+splits\s+8`)
 	c.Run(t, 5, "job", "wait", "--quiet", id)
 }
 

@@ -78,10 +78,11 @@ func TestDetach(t *testing.T) {
 		waiter <- outcome{r, err}
 	}()
 	harness.Eventually(t, "the job is half done", func() bool { return halfDone(c.Job(t, id)) })
+	harness.Eventually(t, "running tasks count", func() bool { return c.Job(t, id).Counters["splits"] == 8 })
 	c.Run(t, 0, "job", "cancel", id)
 	r := <-waiter
 	harness.Must(t, r.err)
-	if r.Code != 5 || !strings.Contains(r.Stderr, "was cancelled") {
+	if r.Code != 5 || !strings.Contains(r.Stderr, "counters up to the cancellation\n  splits  8\n\nerror: job "+id+" was cancelled") {
 		t.Errorf("exit code %d\n%s", r.Code, r.Stderr)
 	}
 	harness.Await(t, func() error { // staged files are removed after the job has ended
@@ -96,4 +97,19 @@ func TestDetach(t *testing.T) {
 	harness.Must(t, os.WriteFile(dir+"/free", nil, 0o600))
 	c.Run(t, 0, "job", "wait", "--quiet", id)
 	wantDigits(t, dir+"/out")
+}
+
+// TestCountersOfFailedJob fails at the last number, three times. The failed task counts once, with its last attempt.
+func TestCountersOfFailedJob(t *testing.T) {
+	t.Parallel()
+	c := sharedCluster(t)
+	dir := t.TempDir()
+	id := c.Detach(t, "--single-attempts", plugin(t, "unruly"), "--do", "count", "--output", dir+"/out")
+	r := c.Run(t, 1, "job", "wait", id)
+	if !strings.Contains(r.Stderr, "counters up to the failure\n  failures  1\n\nerror: ") {
+		t.Error(r.Stderr)
+	}
+	if counters := c.Job(t, id).Counters; counters["failures"] != 1 {
+		t.Errorf("the counters are %v", counters)
+	}
 }

@@ -5,8 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"runtime/pprof"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"fletch/fault"
 	"fletch/internal/base/diag/failpoint"
@@ -26,6 +29,7 @@ type running struct {
 	log      *attemptLog
 	reported api.AttemptProgress // the progress that the agent knows
 	calls    plan.CallCounts     // likewise
+	counters map[string]int64    // likewise
 	turns    int64               // coroutine.Turns at the time since; see isStarved
 	since    time.Time
 	ticks    int64 // the progress's ticks that the agent knows: a report includes all attempts that have made progress
@@ -160,6 +164,10 @@ func (x *executor) end(e ended) {
 		last := &api.ProgressReport{Attempts: []*api.AttemptProgress{{Attempt: e.name, Calls: api.CallCountsOf(calls)}}}
 		x.out.add(&api.ExecutorMessage{Message: &api.ExecutorMessage_Progress{Progress: last}})
 	}
+	if counted := r.newCounters(); counted != nil && e.err != nil { // a result has its own
+		last := &api.ProgressReport{Counted: []*api.AttemptCounters{counted}}
+		x.out.add(&api.ExecutorMessage{Message: &api.ExecutorMessage_Progress{Progress: last}})
+	}
 	m := &api.AttemptEnded{Attempt: e.name}
 	if e.err == nil {
 		failpoint.Pass(failpoint.ExecutorCommitted)
@@ -200,6 +208,33 @@ func (r *running) isStarved(now time.Time) bool {
 	return waits && now.Sub(r.since) > starvedAfter
 }
 
+// newCounters returns the attempt's counters, or nil if the agent knows them.
+func (r *running) newCounters() *api.AttemptCounters {
+	counters := api.CountersOf(r.Progress.Counters())
+	if maps.Equal(counters, r.counters) {
+		return nil
+	}
+	return &api.AttemptCounters{Attempt: r.name, Counters: counters}
+}
+
+// countedBytes is approximately how many bytes of counters one report carries.
+const countedBytes = 4 << 20
+
+// changedCounters returns the counters that the agent does not know. If they are too large, it chooses some at random.
+func (j *job) changedCounters() (changed []*api.AttemptCounters) {
+	size := 0
+	for _, r := range j.running {
+		if size > countedBytes {
+			break
+		}
+		if counted := r.newCounters(); counted != nil {
+			changed = append(changed, counted)
+			size += proto.Size(counted)
+		}
+	}
+	return changed
+}
+
 // report tells the agent which attempts have made progress since the last report. It includes those that wait for
 // memory or a core, because they depend on the progress of others.
 func (x *executor) report(now time.Time) {
@@ -216,8 +251,12 @@ func (x *executor) report(now time.Time) {
 			})
 		}
 	}
-	if len(report.Attempts) == 0 || !x.out.addProgress(report) {
+	report.Counted = x.job.changedCounters()
+	if len(report.Attempts)+len(report.Counted) == 0 || !x.out.addProgress(report) {
 		return
+	}
+	for _, m := range report.Counted {
+		x.job.running[m.Attempt].counters = m.Counters
 	}
 	for _, p := range report.Attempts {
 		r := x.job.running[p.Attempt]

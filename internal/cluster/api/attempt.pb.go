@@ -24,9 +24,10 @@ const (
 type AttemptEnded struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Attempt       string                 `protobuf:"bytes,1,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	Result        *Result                `protobuf:"bytes,2,opt,name=result,proto3" json:"result,omitempty"` // if it succeeded
-	Error         *Error                 `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`   // if it failed
-	Epoch         uint64                 `protobuf:"varint,4,opt,name=epoch,proto3" json:"epoch,omitempty"`  // of its worker when it was ordered; agents fill it in
+	Result        *Result                `protobuf:"bytes,2,opt,name=result,proto3" json:"result,omitempty"`   // if it succeeded
+	Error         *Error                 `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`     // if it failed
+	Epoch         uint64                 `protobuf:"varint,4,opt,name=epoch,proto3" json:"epoch,omitempty"`    // of its worker when it was ordered; agents fill it in
+	Counted       *AttemptCounters       `protobuf:"bytes,5,opt,name=counted,proto3" json:"counted,omitempty"` // if it failed; agents fill it in
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -89,6 +90,67 @@ func (x *AttemptEnded) GetEpoch() uint64 {
 	return 0
 }
 
+func (x *AttemptEnded) GetCounted() *AttemptCounters {
+	if x != nil {
+		return x.Counted
+	}
+	return nil
+}
+
+// AttemptCounters is all that an attempt has counted so far. It is not part of AttemptProgress, because a function that
+// counts for ever makes no progress.
+type AttemptCounters struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Attempt       string                 `protobuf:"bytes,1,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Counters      map[string]int64       `protobuf:"bytes,2,rep,name=counters,proto3" json:"counters,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AttemptCounters) Reset() {
+	*x = AttemptCounters{}
+	mi := &file_fletch_v1_attempt_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AttemptCounters) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AttemptCounters) ProtoMessage() {}
+
+func (x *AttemptCounters) ProtoReflect() protoreflect.Message {
+	mi := &file_fletch_v1_attempt_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AttemptCounters.ProtoReflect.Descriptor instead.
+func (*AttemptCounters) Descriptor() ([]byte, []int) {
+	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *AttemptCounters) GetAttempt() string {
+	if x != nil {
+		return x.Attempt
+	}
+	return ""
+}
+
+func (x *AttemptCounters) GetCounters() map[string]int64 {
+	if x != nil {
+		return x.Counters
+	}
+	return nil
+}
+
 type AttemptProgress struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Attempt       string                 `protobuf:"bytes,1,opt,name=attempt,proto3" json:"attempt,omitempty"`
@@ -102,7 +164,7 @@ type AttemptProgress struct {
 
 func (x *AttemptProgress) Reset() {
 	*x = AttemptProgress{}
-	mi := &file_fletch_v1_attempt_proto_msgTypes[1]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -114,7 +176,7 @@ func (x *AttemptProgress) String() string {
 func (*AttemptProgress) ProtoMessage() {}
 
 func (x *AttemptProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_attempt_proto_msgTypes[1]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -127,7 +189,7 @@ func (x *AttemptProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttemptProgress.ProtoReflect.Descriptor instead.
 func (*AttemptProgress) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{1}
+	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *AttemptProgress) GetAttempt() string {
@@ -179,7 +241,7 @@ type RateRequests struct {
 
 func (x *RateRequests) Reset() {
 	*x = RateRequests{}
-	mi := &file_fletch_v1_attempt_proto_msgTypes[2]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -191,7 +253,7 @@ func (x *RateRequests) String() string {
 func (*RateRequests) ProtoMessage() {}
 
 func (x *RateRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_attempt_proto_msgTypes[2]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -204,7 +266,7 @@ func (x *RateRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RateRequests.ProtoReflect.Descriptor instead.
 func (*RateRequests) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{2}
+	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *RateRequests) GetJob() string {
@@ -254,7 +316,7 @@ type RateRequest struct {
 
 func (x *RateRequest) Reset() {
 	*x = RateRequest{}
-	mi := &file_fletch_v1_attempt_proto_msgTypes[3]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -266,7 +328,7 @@ func (x *RateRequest) String() string {
 func (*RateRequest) ProtoMessage() {}
 
 func (x *RateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_attempt_proto_msgTypes[3]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -279,7 +341,7 @@ func (x *RateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RateRequest.ProtoReflect.Descriptor instead.
 func (*RateRequest) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{3}
+	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RateRequest) GetId() uint64 {
@@ -313,7 +375,7 @@ type RatePause struct {
 
 func (x *RatePause) Reset() {
 	*x = RatePause{}
-	mi := &file_fletch_v1_attempt_proto_msgTypes[4]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -325,7 +387,7 @@ func (x *RatePause) String() string {
 func (*RatePause) ProtoMessage() {}
 
 func (x *RatePause) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_attempt_proto_msgTypes[4]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -338,7 +400,7 @@ func (x *RatePause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RatePause.ProtoReflect.Descriptor instead.
 func (*RatePause) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{4}
+	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *RatePause) GetBucket() uint64 {
@@ -370,7 +432,7 @@ type RateGrants struct {
 
 func (x *RateGrants) Reset() {
 	*x = RateGrants{}
-	mi := &file_fletch_v1_attempt_proto_msgTypes[5]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -382,7 +444,7 @@ func (x *RateGrants) String() string {
 func (*RateGrants) ProtoMessage() {}
 
 func (x *RateGrants) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_attempt_proto_msgTypes[5]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -395,7 +457,7 @@ func (x *RateGrants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RateGrants.ProtoReflect.Descriptor instead.
 func (*RateGrants) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{5}
+	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RateGrants) GetJob() string {
@@ -452,7 +514,7 @@ type Epochs struct {
 
 func (x *Epochs) Reset() {
 	*x = Epochs{}
-	mi := &file_fletch_v1_attempt_proto_msgTypes[6]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -464,7 +526,7 @@ func (x *Epochs) String() string {
 func (*Epochs) ProtoMessage() {}
 
 func (x *Epochs) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_attempt_proto_msgTypes[6]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -477,7 +539,7 @@ func (x *Epochs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Epochs.ProtoReflect.Descriptor instead.
 func (*Epochs) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{6}
+	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Epochs) GetStanding() []uint64 {
@@ -505,7 +567,7 @@ type ExchangeProducers struct {
 
 func (x *ExchangeProducers) Reset() {
 	*x = ExchangeProducers{}
-	mi := &file_fletch_v1_attempt_proto_msgTypes[7]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -517,7 +579,7 @@ func (x *ExchangeProducers) String() string {
 func (*ExchangeProducers) ProtoMessage() {}
 
 func (x *ExchangeProducers) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_attempt_proto_msgTypes[7]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -530,7 +592,7 @@ func (x *ExchangeProducers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExchangeProducers.ProtoReflect.Descriptor instead.
 func (*ExchangeProducers) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{7}
+	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ExchangeProducers) GetExchange() int32 {
@@ -560,7 +622,7 @@ type StoreStatus struct {
 
 func (x *StoreStatus) Reset() {
 	*x = StoreStatus{}
-	mi := &file_fletch_v1_attempt_proto_msgTypes[8]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -572,7 +634,7 @@ func (x *StoreStatus) String() string {
 func (*StoreStatus) ProtoMessage() {}
 
 func (x *StoreStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_attempt_proto_msgTypes[8]
+	mi := &file_fletch_v1_attempt_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -585,7 +647,7 @@ func (x *StoreStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreStatus.ProtoReflect.Descriptor instead.
 func (*StoreStatus) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{8}
+	return file_fletch_v1_attempt_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *StoreStatus) GetJob() string {
@@ -620,12 +682,19 @@ var File_fletch_v1_attempt_proto protoreflect.FileDescriptor
 
 const file_fletch_v1_attempt_proto_rawDesc = "" +
 	"\n" +
-	"\x17fletch/v1/attempt.proto\x12\tfletch.v1\x1a\x15fletch/v1/error.proto\x1a\x15fletch/v1/graph.proto\"\x91\x01\n" +
+	"\x17fletch/v1/attempt.proto\x12\tfletch.v1\x1a\x15fletch/v1/error.proto\x1a\x15fletch/v1/graph.proto\"\xc7\x01\n" +
 	"\fAttemptEnded\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\tR\aattempt\x12)\n" +
 	"\x06result\x18\x02 \x01(\v2\x11.fletch.v1.ResultR\x06result\x12&\n" +
 	"\x05error\x18\x03 \x01(\v2\x10.fletch.v1.ErrorR\x05error\x12\x14\n" +
-	"\x05epoch\x18\x04 \x01(\x04R\x05epoch\"\xa1\x01\n" +
+	"\x05epoch\x18\x04 \x01(\x04R\x05epoch\x124\n" +
+	"\acounted\x18\x05 \x01(\v2\x1a.fletch.v1.AttemptCountersR\acounted\"\xae\x01\n" +
+	"\x0fAttemptCounters\x12\x18\n" +
+	"\aattempt\x18\x01 \x01(\tR\aattempt\x12D\n" +
+	"\bcounters\x18\x02 \x03(\v2(.fletch.v1.AttemptCounters.CountersEntryR\bcounters\x1a;\n" +
+	"\rCountersEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xa1\x01\n" +
 	"\x0fAttemptProgress\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\tR\aattempt\x12\x12\n" +
 	"\x04rows\x18\x02 \x01(\x03R\x04rows\x12\x14\n" +
@@ -681,33 +750,37 @@ func file_fletch_v1_attempt_proto_rawDescGZIP() []byte {
 	return file_fletch_v1_attempt_proto_rawDescData
 }
 
-var file_fletch_v1_attempt_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_fletch_v1_attempt_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_fletch_v1_attempt_proto_goTypes = []any{
 	(*AttemptEnded)(nil),      // 0: fletch.v1.AttemptEnded
-	(*AttemptProgress)(nil),   // 1: fletch.v1.AttemptProgress
-	(*RateRequests)(nil),      // 2: fletch.v1.RateRequests
-	(*RateRequest)(nil),       // 3: fletch.v1.RateRequest
-	(*RatePause)(nil),         // 4: fletch.v1.RatePause
-	(*RateGrants)(nil),        // 5: fletch.v1.RateGrants
-	(*Epochs)(nil),            // 6: fletch.v1.Epochs
-	(*ExchangeProducers)(nil), // 7: fletch.v1.ExchangeProducers
-	(*StoreStatus)(nil),       // 8: fletch.v1.StoreStatus
-	(*Result)(nil),            // 9: fletch.v1.Result
-	(*Error)(nil),             // 10: fletch.v1.Error
-	(*CallCounts)(nil),        // 11: fletch.v1.CallCounts
+	(*AttemptCounters)(nil),   // 1: fletch.v1.AttemptCounters
+	(*AttemptProgress)(nil),   // 2: fletch.v1.AttemptProgress
+	(*RateRequests)(nil),      // 3: fletch.v1.RateRequests
+	(*RateRequest)(nil),       // 4: fletch.v1.RateRequest
+	(*RatePause)(nil),         // 5: fletch.v1.RatePause
+	(*RateGrants)(nil),        // 6: fletch.v1.RateGrants
+	(*Epochs)(nil),            // 7: fletch.v1.Epochs
+	(*ExchangeProducers)(nil), // 8: fletch.v1.ExchangeProducers
+	(*StoreStatus)(nil),       // 9: fletch.v1.StoreStatus
+	nil,                       // 10: fletch.v1.AttemptCounters.CountersEntry
+	(*Result)(nil),            // 11: fletch.v1.Result
+	(*Error)(nil),             // 12: fletch.v1.Error
+	(*CallCounts)(nil),        // 13: fletch.v1.CallCounts
 }
 var file_fletch_v1_attempt_proto_depIdxs = []int32{
-	9,  // 0: fletch.v1.AttemptEnded.result:type_name -> fletch.v1.Result
-	10, // 1: fletch.v1.AttemptEnded.error:type_name -> fletch.v1.Error
-	11, // 2: fletch.v1.AttemptProgress.calls:type_name -> fletch.v1.CallCounts
-	3,  // 3: fletch.v1.RateRequests.requests:type_name -> fletch.v1.RateRequest
-	4,  // 4: fletch.v1.RateRequests.pauses:type_name -> fletch.v1.RatePause
-	4,  // 5: fletch.v1.RateGrants.pauses:type_name -> fletch.v1.RatePause
-	6,  // [6:6] is the sub-list for method output_type
-	6,  // [6:6] is the sub-list for method input_type
-	6,  // [6:6] is the sub-list for extension type_name
-	6,  // [6:6] is the sub-list for extension extendee
-	0,  // [0:6] is the sub-list for field type_name
+	11, // 0: fletch.v1.AttemptEnded.result:type_name -> fletch.v1.Result
+	12, // 1: fletch.v1.AttemptEnded.error:type_name -> fletch.v1.Error
+	1,  // 2: fletch.v1.AttemptEnded.counted:type_name -> fletch.v1.AttemptCounters
+	10, // 3: fletch.v1.AttemptCounters.counters:type_name -> fletch.v1.AttemptCounters.CountersEntry
+	13, // 4: fletch.v1.AttemptProgress.calls:type_name -> fletch.v1.CallCounts
+	4,  // 5: fletch.v1.RateRequests.requests:type_name -> fletch.v1.RateRequest
+	5,  // 6: fletch.v1.RateRequests.pauses:type_name -> fletch.v1.RatePause
+	5,  // 7: fletch.v1.RateGrants.pauses:type_name -> fletch.v1.RatePause
+	8,  // [8:8] is the sub-list for method output_type
+	8,  // [8:8] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_fletch_v1_attempt_proto_init() }
@@ -723,7 +796,7 @@ func file_fletch_v1_attempt_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fletch_v1_attempt_proto_rawDesc), len(file_fletch_v1_attempt_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -336,6 +336,7 @@ func (x *Loaded) GetError() *Error {
 type ProgressReport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Attempts      []*AttemptProgress     `protobuf:"bytes,1,rep,name=attempts,proto3" json:"attempts,omitempty"`
+	Counted       []*AttemptCounters     `protobuf:"bytes,2,rep,name=counted,proto3" json:"counted,omitempty"` // of the attempts whose counters have changed
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -373,6 +374,13 @@ func (*ProgressReport) Descriptor() ([]byte, []int) {
 func (x *ProgressReport) GetAttempts() []*AttemptProgress {
 	if x != nil {
 		return x.Attempts
+	}
+	return nil
+}
+
+func (x *ProgressReport) GetCounted() []*AttemptCounters {
+	if x != nil {
+		return x.Counted
 	}
 	return nil
 }
@@ -1605,9 +1613,10 @@ const file_fletch_v1_executor_proto_rawDesc = "" +
 	"\x06Opened\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\rR\bprotocol\"0\n" +
 	"\x06Loaded\x12&\n" +
-	"\x05error\x18\x01 \x01(\v2\x10.fletch.v1.ErrorR\x05error\"H\n" +
+	"\x05error\x18\x01 \x01(\v2\x10.fletch.v1.ErrorR\x05error\"~\n" +
 	"\x0eProgressReport\x126\n" +
-	"\battempts\x18\x01 \x03(\v2\x1a.fletch.v1.AttemptProgressR\battempts\"\xf6\x01\n" +
+	"\battempts\x18\x01 \x03(\v2\x1a.fletch.v1.AttemptProgressR\battempts\x124\n" +
+	"\acounted\x18\x02 \x03(\v2\x1a.fletch.v1.AttemptCountersR\acounted\"\xf6\x01\n" +
 	"\rTrafficReport\x12<\n" +
 	"\x06totals\x18\x01 \x03(\v2$.fletch.v1.TrafficReport.TotalsEntryR\x06totals\x12.\n" +
 	"\x06stores\x18\x02 \x03(\v2\x16.fletch.v1.StoreStatusR\x06stores\x12#\n" +
@@ -1746,13 +1755,14 @@ var file_fletch_v1_executor_proto_goTypes = []any{
 	(*RateRequests)(nil),      // 24: fletch.v1.RateRequests
 	(*Error)(nil),             // 25: fletch.v1.Error
 	(*AttemptProgress)(nil),   // 26: fletch.v1.AttemptProgress
-	(*StoreStatus)(nil),       // 27: fletch.v1.StoreStatus
-	(*Epochs)(nil),            // 28: fletch.v1.Epochs
-	(*RateGrants)(nil),        // 29: fletch.v1.RateGrants
-	(*Graph)(nil),             // 30: fletch.v1.Graph
-	(*Stage)(nil),             // 31: fletch.v1.Stage
-	(*ExchangeProducers)(nil), // 32: fletch.v1.ExchangeProducers
-	(*Task)(nil),              // 33: fletch.v1.Task
+	(*AttemptCounters)(nil),   // 27: fletch.v1.AttemptCounters
+	(*StoreStatus)(nil),       // 28: fletch.v1.StoreStatus
+	(*Epochs)(nil),            // 29: fletch.v1.Epochs
+	(*RateGrants)(nil),        // 30: fletch.v1.RateGrants
+	(*Graph)(nil),             // 31: fletch.v1.Graph
+	(*Stage)(nil),             // 32: fletch.v1.Stage
+	(*ExchangeProducers)(nil), // 33: fletch.v1.ExchangeProducers
+	(*Task)(nil),              // 34: fletch.v1.Task
 }
 var file_fletch_v1_executor_proto_depIdxs = []int32{
 	1,  // 0: fletch.v1.ExecutorMessage.hello:type_name -> fletch.v1.ExecutorHello
@@ -1765,35 +1775,36 @@ var file_fletch_v1_executor_proto_depIdxs = []int32{
 	8,  // 7: fletch.v1.ExecutorMessage.stack:type_name -> fletch.v1.Stack
 	25, // 8: fletch.v1.Loaded.error:type_name -> fletch.v1.Error
 	26, // 9: fletch.v1.ProgressReport.attempts:type_name -> fletch.v1.AttemptProgress
-	22, // 10: fletch.v1.TrafficReport.totals:type_name -> fletch.v1.TrafficReport.TotalsEntry
-	27, // 11: fletch.v1.TrafficReport.stores:type_name -> fletch.v1.StoreStatus
-	11, // 12: fletch.v1.AgentMessage.load:type_name -> fletch.v1.Load
-	12, // 13: fletch.v1.AgentMessage.limits:type_name -> fletch.v1.SetLimits
-	13, // 14: fletch.v1.AgentMessage.producers:type_name -> fletch.v1.Producers
-	14, // 15: fletch.v1.AgentMessage.start:type_name -> fletch.v1.StartAttempt
-	15, // 16: fletch.v1.AgentMessage.stop:type_name -> fletch.v1.StopAttempt
-	28, // 17: fletch.v1.AgentMessage.epochs:type_name -> fletch.v1.Epochs
-	29, // 18: fletch.v1.AgentMessage.rates:type_name -> fletch.v1.RateGrants
-	7,  // 19: fletch.v1.AgentMessage.stack:type_name -> fletch.v1.StackRequest
-	30, // 20: fletch.v1.Load.graph:type_name -> fletch.v1.Graph
-	31, // 21: fletch.v1.Load.stages:type_name -> fletch.v1.Stage
-	12, // 22: fletch.v1.Load.limits:type_name -> fletch.v1.SetLimits
-	32, // 23: fletch.v1.Producers.exchanges:type_name -> fletch.v1.ExchangeProducers
-	33, // 24: fletch.v1.StartAttempt.task:type_name -> fletch.v1.Task
-	6,  // 25: fletch.v1.TrafficReport.TotalsEntry.value:type_name -> fletch.v1.StoreTraffic
-	0,  // 26: fletch.v1.Executors.Connect:input_type -> fletch.v1.ExecutorMessage
-	16, // 27: fletch.v1.Executors.Reserve:input_type -> fletch.v1.ReserveRequest
-	18, // 28: fletch.v1.Executors.OpenOutput:input_type -> fletch.v1.OpenOutputRequest
-	20, // 29: fletch.v1.Executors.PutProfile:input_type -> fletch.v1.PutProfileRequest
-	10, // 30: fletch.v1.Executors.Connect:output_type -> fletch.v1.AgentMessage
-	17, // 31: fletch.v1.Executors.Reserve:output_type -> fletch.v1.ReserveReply
-	19, // 32: fletch.v1.Executors.OpenOutput:output_type -> fletch.v1.OpenOutputReply
-	21, // 33: fletch.v1.Executors.PutProfile:output_type -> fletch.v1.PutProfileReply
-	30, // [30:34] is the sub-list for method output_type
-	26, // [26:30] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	27, // 10: fletch.v1.ProgressReport.counted:type_name -> fletch.v1.AttemptCounters
+	22, // 11: fletch.v1.TrafficReport.totals:type_name -> fletch.v1.TrafficReport.TotalsEntry
+	28, // 12: fletch.v1.TrafficReport.stores:type_name -> fletch.v1.StoreStatus
+	11, // 13: fletch.v1.AgentMessage.load:type_name -> fletch.v1.Load
+	12, // 14: fletch.v1.AgentMessage.limits:type_name -> fletch.v1.SetLimits
+	13, // 15: fletch.v1.AgentMessage.producers:type_name -> fletch.v1.Producers
+	14, // 16: fletch.v1.AgentMessage.start:type_name -> fletch.v1.StartAttempt
+	15, // 17: fletch.v1.AgentMessage.stop:type_name -> fletch.v1.StopAttempt
+	29, // 18: fletch.v1.AgentMessage.epochs:type_name -> fletch.v1.Epochs
+	30, // 19: fletch.v1.AgentMessage.rates:type_name -> fletch.v1.RateGrants
+	7,  // 20: fletch.v1.AgentMessage.stack:type_name -> fletch.v1.StackRequest
+	31, // 21: fletch.v1.Load.graph:type_name -> fletch.v1.Graph
+	32, // 22: fletch.v1.Load.stages:type_name -> fletch.v1.Stage
+	12, // 23: fletch.v1.Load.limits:type_name -> fletch.v1.SetLimits
+	33, // 24: fletch.v1.Producers.exchanges:type_name -> fletch.v1.ExchangeProducers
+	34, // 25: fletch.v1.StartAttempt.task:type_name -> fletch.v1.Task
+	6,  // 26: fletch.v1.TrafficReport.TotalsEntry.value:type_name -> fletch.v1.StoreTraffic
+	0,  // 27: fletch.v1.Executors.Connect:input_type -> fletch.v1.ExecutorMessage
+	16, // 28: fletch.v1.Executors.Reserve:input_type -> fletch.v1.ReserveRequest
+	18, // 29: fletch.v1.Executors.OpenOutput:input_type -> fletch.v1.OpenOutputRequest
+	20, // 30: fletch.v1.Executors.PutProfile:input_type -> fletch.v1.PutProfileRequest
+	10, // 31: fletch.v1.Executors.Connect:output_type -> fletch.v1.AgentMessage
+	17, // 32: fletch.v1.Executors.Reserve:output_type -> fletch.v1.ReserveReply
+	19, // 33: fletch.v1.Executors.OpenOutput:output_type -> fletch.v1.OpenOutputReply
+	21, // 34: fletch.v1.Executors.PutProfile:output_type -> fletch.v1.PutProfileReply
+	31, // [31:35] is the sub-list for method output_type
+	27, // [27:31] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_fletch_v1_executor_proto_init() }

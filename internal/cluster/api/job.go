@@ -16,7 +16,7 @@ func JobOf(j *report.Job) *Job {
 		Repair:          Text(j.Repair),
 		EarlierOutputs:  Each(j.EarlierOutputs, earlierOutputOf),
 		State:           string(j.State),
-		Counters:        countersOf(j.Counters),
+		Counters:        CountersOf(j.Counters),
 		Error:           Text(j.Error),
 		Stopped:         j.Stopped,
 		Seconds:         j.Seconds,

@@ -1847,10 +1847,11 @@ type LogCommand_Fail struct {
 	Running          []*LogCommand_Ordered  `protobuf:"bytes,8,rep,name=running,proto3" json:"running,omitempty"`
 	Damaged          bool                   `protobuf:"varint,9,opt,name=damaged,proto3" json:"damaged,omitempty"`
 	// The result of planning again:
-	Plan          *JobPlan `protobuf:"bytes,10,opt,name=plan,proto3" json:"plan,omitempty"`
-	Splits        []*Split `protobuf:"bytes,11,rep,name=splits,proto3" json:"splits,omitempty"`
-	ExceededBytes int64    `protobuf:"varint,12,opt,name=exceeded_bytes,json=exceededBytes,proto3" json:"exceeded_bytes,omitempty"`
-	Ending        uint32   `protobuf:"varint,13,opt,name=ending,proto3" json:"ending,omitempty"` // state.Ending
+	Plan          *JobPlan         `protobuf:"bytes,10,opt,name=plan,proto3" json:"plan,omitempty"`
+	Splits        []*Split         `protobuf:"bytes,11,rep,name=splits,proto3" json:"splits,omitempty"`
+	ExceededBytes int64            `protobuf:"varint,12,opt,name=exceeded_bytes,json=exceededBytes,proto3" json:"exceeded_bytes,omitempty"`
+	Ending        uint32           `protobuf:"varint,13,opt,name=ending,proto3" json:"ending,omitempty"` // state.Ending
+	Counters      map[string]int64 `protobuf:"bytes,14,rep,name=counters,proto3" json:"counters,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1974,6 +1975,13 @@ func (x *LogCommand_Fail) GetEnding() uint32 {
 		return x.Ending
 	}
 	return 0
+}
+
+func (x *LogCommand_Fail) GetCounters() map[string]int64 {
+	if x != nil {
+		return x.Counters
+	}
+	return nil
 }
 
 type LogCommand_Publish struct {
@@ -2258,6 +2266,7 @@ type LogCommand_Cancel struct {
 	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
 	User          string                 `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`
 	Running       []*LogCommand_Ordered  `protobuf:"bytes,4,rep,name=running,proto3" json:"running,omitempty"`
+	Counters      map[string]int64       `protobuf:"bytes,5,rep,name=counters,proto3" json:"counters,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2316,6 +2325,13 @@ func (x *LogCommand_Cancel) GetUser() string {
 func (x *LogCommand_Cancel) GetRunning() []*LogCommand_Ordered {
 	if x != nil {
 		return x.Running
+	}
+	return nil
+}
+
+func (x *LogCommand_Cancel) GetCounters() map[string]int64 {
+	if x != nil {
+		return x.Counters
 	}
 	return nil
 }
@@ -2696,6 +2712,7 @@ type LogCommand_Expire struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
 	Running       []*LogCommand_Ordered  `protobuf:"bytes,2,rep,name=running,proto3" json:"running,omitempty"`
+	Counters      map[string]int64       `protobuf:"bytes,3,rep,name=counters,proto3" json:"counters,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2740,6 +2757,13 @@ func (x *LogCommand_Expire) GetJob() string {
 func (x *LogCommand_Expire) GetRunning() []*LogCommand_Ordered {
 	if x != nil {
 		return x.Running
+	}
+	return nil
+}
+
+func (x *LogCommand_Expire) GetCounters() map[string]int64 {
+	if x != nil {
+		return x.Counters
 	}
 	return nil
 }
@@ -2925,7 +2949,7 @@ type SnapshotRecord_Head struct {
 
 func (x *SnapshotRecord_Head) Reset() {
 	*x = SnapshotRecord_Head{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[33]
+	mi := &file_fletch_v1_replica_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2937,7 +2961,7 @@ func (x *SnapshotRecord_Head) String() string {
 func (*SnapshotRecord_Head) ProtoMessage() {}
 
 func (x *SnapshotRecord_Head) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[33]
+	mi := &file_fletch_v1_replica_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2974,7 +2998,7 @@ type SnapshotRecord_Worker struct {
 
 func (x *SnapshotRecord_Worker) Reset() {
 	*x = SnapshotRecord_Worker{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[34]
+	mi := &file_fletch_v1_replica_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2986,7 +3010,7 @@ func (x *SnapshotRecord_Worker) String() string {
 func (*SnapshotRecord_Worker) ProtoMessage() {}
 
 func (x *SnapshotRecord_Worker) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[34]
+	mi := &file_fletch_v1_replica_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3056,7 +3080,7 @@ type SnapshotRecord_Audit struct {
 
 func (x *SnapshotRecord_Audit) Reset() {
 	*x = SnapshotRecord_Audit{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[35]
+	mi := &file_fletch_v1_replica_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3068,7 +3092,7 @@ func (x *SnapshotRecord_Audit) String() string {
 func (*SnapshotRecord_Audit) ProtoMessage() {}
 
 func (x *SnapshotRecord_Audit) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[35]
+	mi := &file_fletch_v1_replica_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3155,7 +3179,7 @@ type SnapshotRecord_Job struct {
 
 func (x *SnapshotRecord_Job) Reset() {
 	*x = SnapshotRecord_Job{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[36]
+	mi := &file_fletch_v1_replica_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3167,7 +3191,7 @@ func (x *SnapshotRecord_Job) String() string {
 func (*SnapshotRecord_Job) ProtoMessage() {}
 
 func (x *SnapshotRecord_Job) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[36]
+	mi := &file_fletch_v1_replica_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3417,7 +3441,7 @@ type SnapshotRecord_Loop struct {
 
 func (x *SnapshotRecord_Loop) Reset() {
 	*x = SnapshotRecord_Loop{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[37]
+	mi := &file_fletch_v1_replica_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3429,7 +3453,7 @@ func (x *SnapshotRecord_Loop) String() string {
 func (*SnapshotRecord_Loop) ProtoMessage() {}
 
 func (x *SnapshotRecord_Loop) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[37]
+	mi := &file_fletch_v1_replica_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3524,7 +3548,7 @@ type SnapshotRecord_LoopState struct {
 
 func (x *SnapshotRecord_LoopState) Reset() {
 	*x = SnapshotRecord_LoopState{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[38]
+	mi := &file_fletch_v1_replica_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3536,7 +3560,7 @@ func (x *SnapshotRecord_LoopState) String() string {
 func (*SnapshotRecord_LoopState) ProtoMessage() {}
 
 func (x *SnapshotRecord_LoopState) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[38]
+	mi := &file_fletch_v1_replica_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3619,7 +3643,7 @@ type SnapshotRecord_Quarantined struct {
 
 func (x *SnapshotRecord_Quarantined) Reset() {
 	*x = SnapshotRecord_Quarantined{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[39]
+	mi := &file_fletch_v1_replica_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3631,7 +3655,7 @@ func (x *SnapshotRecord_Quarantined) String() string {
 func (*SnapshotRecord_Quarantined) ProtoMessage() {}
 
 func (x *SnapshotRecord_Quarantined) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[39]
+	mi := &file_fletch_v1_replica_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3679,7 +3703,7 @@ type SnapshotRecord_Event struct {
 
 func (x *SnapshotRecord_Event) Reset() {
 	*x = SnapshotRecord_Event{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[40]
+	mi := &file_fletch_v1_replica_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3691,7 +3715,7 @@ func (x *SnapshotRecord_Event) String() string {
 func (*SnapshotRecord_Event) ProtoMessage() {}
 
 func (x *SnapshotRecord_Event) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[40]
+	mi := &file_fletch_v1_replica_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3740,7 +3764,7 @@ type SnapshotRecord_Output struct {
 
 func (x *SnapshotRecord_Output) Reset() {
 	*x = SnapshotRecord_Output{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[41]
+	mi := &file_fletch_v1_replica_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3752,7 +3776,7 @@ func (x *SnapshotRecord_Output) String() string {
 func (*SnapshotRecord_Output) ProtoMessage() {}
 
 func (x *SnapshotRecord_Output) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[41]
+	mi := &file_fletch_v1_replica_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3811,7 +3835,7 @@ type SnapshotRecord_Failure struct {
 
 func (x *SnapshotRecord_Failure) Reset() {
 	*x = SnapshotRecord_Failure{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[42]
+	mi := &file_fletch_v1_replica_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3823,7 +3847,7 @@ func (x *SnapshotRecord_Failure) String() string {
 func (*SnapshotRecord_Failure) ProtoMessage() {}
 
 func (x *SnapshotRecord_Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[42]
+	mi := &file_fletch_v1_replica_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3910,7 +3934,7 @@ type SnapshotRecord_Stage struct {
 
 func (x *SnapshotRecord_Stage) Reset() {
 	*x = SnapshotRecord_Stage{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[43]
+	mi := &file_fletch_v1_replica_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3922,7 +3946,7 @@ func (x *SnapshotRecord_Stage) String() string {
 func (*SnapshotRecord_Stage) ProtoMessage() {}
 
 func (x *SnapshotRecord_Stage) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[43]
+	mi := &file_fletch_v1_replica_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4047,7 +4071,7 @@ type SnapshotRecord_Exchange struct {
 
 func (x *SnapshotRecord_Exchange) Reset() {
 	*x = SnapshotRecord_Exchange{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[44]
+	mi := &file_fletch_v1_replica_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4059,7 +4083,7 @@ func (x *SnapshotRecord_Exchange) String() string {
 func (*SnapshotRecord_Exchange) ProtoMessage() {}
 
 func (x *SnapshotRecord_Exchange) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[44]
+	mi := &file_fletch_v1_replica_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4098,7 +4122,7 @@ type SnapshotRecord_Tasks struct {
 
 func (x *SnapshotRecord_Tasks) Reset() {
 	*x = SnapshotRecord_Tasks{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[45]
+	mi := &file_fletch_v1_replica_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4110,7 +4134,7 @@ func (x *SnapshotRecord_Tasks) String() string {
 func (*SnapshotRecord_Tasks) ProtoMessage() {}
 
 func (x *SnapshotRecord_Tasks) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[45]
+	mi := &file_fletch_v1_replica_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4155,7 +4179,7 @@ type SnapshotRecord_Task struct {
 
 func (x *SnapshotRecord_Task) Reset() {
 	*x = SnapshotRecord_Task{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[46]
+	mi := &file_fletch_v1_replica_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4167,7 +4191,7 @@ func (x *SnapshotRecord_Task) String() string {
 func (*SnapshotRecord_Task) ProtoMessage() {}
 
 func (x *SnapshotRecord_Task) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[46]
+	mi := &file_fletch_v1_replica_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4291,7 +4315,7 @@ type SnapshotRecord_Holder struct {
 
 func (x *SnapshotRecord_Holder) Reset() {
 	*x = SnapshotRecord_Holder{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[47]
+	mi := &file_fletch_v1_replica_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4303,7 +4327,7 @@ func (x *SnapshotRecord_Holder) String() string {
 func (*SnapshotRecord_Holder) ProtoMessage() {}
 
 func (x *SnapshotRecord_Holder) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[47]
+	mi := &file_fletch_v1_replica_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4343,7 +4367,7 @@ type SnapshotRecord_End struct {
 
 func (x *SnapshotRecord_End) Reset() {
 	*x = SnapshotRecord_End{}
-	mi := &file_fletch_v1_replica_proto_msgTypes[48]
+	mi := &file_fletch_v1_replica_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4355,7 +4379,7 @@ func (x *SnapshotRecord_End) String() string {
 func (*SnapshotRecord_End) ProtoMessage() {}
 
 func (x *SnapshotRecord_End) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_replica_proto_msgTypes[48]
+	mi := &file_fletch_v1_replica_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4389,7 +4413,7 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\fMigratedPart\x12\x10\n" +
 	"\x03try\x18\x01 \x01(\x06R\x03try\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x12\n" +
-	"\x04last\x18\x03 \x01(\bR\x04last\"\xc4#\n" +
+	"\x04last\x18\x03 \x01(\bR\x04last\"\xd3&\n" +
 	"\n" +
 	"LogCommand\x126\n" +
 	"\x06submit\x18\x01 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x06submit\x120\n" +
@@ -4456,7 +4480,7 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\x06result\x18\x02 \x01(\v2\x11.fletch.v1.ResultR\x06result\x12\x16\n" +
 	"\x06worker\x18\x03 \x01(\tR\x06worker\x12\x14\n" +
 	"\x05epoch\x18\x04 \x01(\x04R\x05epoch\x12,\n" +
-	"\x12ordered_unix_nanos\x18\x05 \x01(\x03R\x10orderedUnixNanos\x1a\xe0\x03\n" +
+	"\x12ordered_unix_nanos\x18\x05 \x01(\x03R\x10orderedUnixNanos\x1a\xe3\x04\n" +
 	"\x04Fail\x126\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1c.fletch.v1.ReplicatedAttemptR\aattempt\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\rR\x05class\x12\x18\n" +
@@ -4471,7 +4495,11 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	" \x01(\v2\x12.fletch.v1.JobPlanR\x04plan\x12(\n" +
 	"\x06splits\x18\v \x03(\v2\x10.fletch.v1.SplitR\x06splits\x12%\n" +
 	"\x0eexceeded_bytes\x18\f \x01(\x03R\rexceededBytes\x12\x16\n" +
-	"\x06ending\x18\r \x01(\rR\x06ending\x1a\x1b\n" +
+	"\x06ending\x18\r \x01(\rR\x06ending\x12D\n" +
+	"\bcounters\x18\x0e \x03(\v2(.fletch.v1.LogCommand.Fail.CountersEntryR\bcounters\x1a;\n" +
+	"\rCountersEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1a\x1b\n" +
 	"\aPublish\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x1aY\n" +
 	"\tPublished\x12\x10\n" +
@@ -4490,12 +4518,16 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\rR\x05class\x12\x18\n" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12\x16\n" +
-	"\x06ending\x18\x04 \x01(\rR\x06ending\x1a\x7f\n" +
+	"\x06ending\x18\x04 \x01(\rR\x06ending\x1a\x84\x02\n" +
 	"\x06Cancel\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x12\n" +
 	"\x04user\x18\x03 \x01(\tR\x04user\x127\n" +
-	"\arunning\x18\x04 \x03(\v2\x1d.fletch.v1.LogCommand.OrderedR\arunning\x1a^\n" +
+	"\arunning\x18\x04 \x03(\v2\x1d.fletch.v1.LogCommand.OrderedR\arunning\x12F\n" +
+	"\bcounters\x18\x05 \x03(\v2*.fletch.v1.LogCommand.Cancel.CountersEntryR\bcounters\x1a;\n" +
+	"\rCountersEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1a^\n" +
 	"\bRegister\x12\x16\n" +
 	"\x06worker\x18\x01 \x01(\tR\x06worker\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x18\n" +
@@ -4526,10 +4558,14 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\adrained\x18\x04 \x01(\bR\adrained\x12\x14\n" +
 	"\x05store\x18\x05 \x01(\tR\x05store\x12\x16\n" +
 	"\x06detail\x18\x06 \x01(\tR\x06detail\x12\x16\n" +
-	"\x06micros\x18\a \x01(\x03R\x06micros\x1aS\n" +
+	"\x06micros\x18\a \x01(\x03R\x06micros\x1a\xd8\x01\n" +
 	"\x06Expire\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x127\n" +
-	"\arunning\x18\x02 \x03(\v2\x1d.fletch.v1.LogCommand.OrderedR\arunning\x1aM\n" +
+	"\arunning\x18\x02 \x03(\v2\x1d.fletch.v1.LogCommand.OrderedR\arunning\x12F\n" +
+	"\bcounters\x18\x03 \x03(\v2*.fletch.v1.LogCommand.Expire.CountersEntryR\bcounters\x1a;\n" +
+	"\rCountersEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1aM\n" +
 	"\x05Audit\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
 	"\x06action\x18\x02 \x01(\tR\x06action\x12\x18\n" +
@@ -4766,7 +4802,7 @@ func file_fletch_v1_replica_proto_rawDescGZIP() []byte {
 	return file_fletch_v1_replica_proto_rawDescData
 }
 
-var file_fletch_v1_replica_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
+var file_fletch_v1_replica_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
 var file_fletch_v1_replica_proto_goTypes = []any{
 	(*LogEntry)(nil),                   // 0: fletch.v1.LogEntry
 	(*MigratedPart)(nil),               // 1: fletch.v1.MigratedPart
@@ -4801,41 +4837,44 @@ var file_fletch_v1_replica_proto_goTypes = []any{
 	(*LogCommand_Audit)(nil),           // 30: fletch.v1.LogCommand.Audit
 	(*LogCommand_SetQuota)(nil),        // 31: fletch.v1.LogCommand.SetQuota
 	(*LogCommand_RevokeToken)(nil),     // 32: fletch.v1.LogCommand.RevokeToken
-	(*SnapshotRecord_Head)(nil),        // 33: fletch.v1.SnapshotRecord.Head
-	(*SnapshotRecord_Worker)(nil),      // 34: fletch.v1.SnapshotRecord.Worker
-	(*SnapshotRecord_Audit)(nil),       // 35: fletch.v1.SnapshotRecord.Audit
-	(*SnapshotRecord_Job)(nil),         // 36: fletch.v1.SnapshotRecord.Job
-	(*SnapshotRecord_Loop)(nil),        // 37: fletch.v1.SnapshotRecord.Loop
-	(*SnapshotRecord_LoopState)(nil),   // 38: fletch.v1.SnapshotRecord.LoopState
-	(*SnapshotRecord_Quarantined)(nil), // 39: fletch.v1.SnapshotRecord.Quarantined
-	(*SnapshotRecord_Event)(nil),       // 40: fletch.v1.SnapshotRecord.Event
-	(*SnapshotRecord_Output)(nil),      // 41: fletch.v1.SnapshotRecord.Output
-	(*SnapshotRecord_Failure)(nil),     // 42: fletch.v1.SnapshotRecord.Failure
-	(*SnapshotRecord_Stage)(nil),       // 43: fletch.v1.SnapshotRecord.Stage
-	(*SnapshotRecord_Exchange)(nil),    // 44: fletch.v1.SnapshotRecord.Exchange
-	(*SnapshotRecord_Tasks)(nil),       // 45: fletch.v1.SnapshotRecord.Tasks
-	(*SnapshotRecord_Task)(nil),        // 46: fletch.v1.SnapshotRecord.Task
-	(*SnapshotRecord_Holder)(nil),      // 47: fletch.v1.SnapshotRecord.Holder
-	(*SnapshotRecord_End)(nil),         // 48: fletch.v1.SnapshotRecord.End
-	nil,                                // 49: fletch.v1.SnapshotRecord.Job.CountersEntry
-	nil,                                // 50: fletch.v1.SnapshotRecord.LoopState.CountersEntry
-	(*NodeSplits)(nil),                 // 51: fletch.v1.NodeSplits
-	(*Graph)(nil),                      // 52: fletch.v1.Graph
-	(*JobPlan)(nil),                    // 53: fletch.v1.JobPlan
-	(*Listing)(nil),                    // 54: fletch.v1.Listing
-	(*Division)(nil),                   // 55: fletch.v1.Division
-	(*Result)(nil),                     // 56: fletch.v1.Result
-	(*Split)(nil),                      // 57: fletch.v1.Split
-	(*CallCounts)(nil),                 // 58: fletch.v1.CallCounts
-	(*Tally)(nil),                      // 59: fletch.v1.Tally
-	(*Part)(nil),                       // 60: fletch.v1.Part
-	(*Quarantine)(nil),                 // 61: fletch.v1.Quarantine
-	(*Stage)(nil),                      // 62: fletch.v1.Stage
-	(*Metrics)(nil),                    // 63: fletch.v1.Metrics
-	(*Skew)(nil),                       // 64: fletch.v1.Skew
-	(*StageSpec)(nil),                  // 65: fletch.v1.StageSpec
-	(*Task)(nil),                       // 66: fletch.v1.Task
-	(*Checksum)(nil),                   // 67: fletch.v1.Checksum
+	nil,                                // 33: fletch.v1.LogCommand.Fail.CountersEntry
+	nil,                                // 34: fletch.v1.LogCommand.Cancel.CountersEntry
+	nil,                                // 35: fletch.v1.LogCommand.Expire.CountersEntry
+	(*SnapshotRecord_Head)(nil),        // 36: fletch.v1.SnapshotRecord.Head
+	(*SnapshotRecord_Worker)(nil),      // 37: fletch.v1.SnapshotRecord.Worker
+	(*SnapshotRecord_Audit)(nil),       // 38: fletch.v1.SnapshotRecord.Audit
+	(*SnapshotRecord_Job)(nil),         // 39: fletch.v1.SnapshotRecord.Job
+	(*SnapshotRecord_Loop)(nil),        // 40: fletch.v1.SnapshotRecord.Loop
+	(*SnapshotRecord_LoopState)(nil),   // 41: fletch.v1.SnapshotRecord.LoopState
+	(*SnapshotRecord_Quarantined)(nil), // 42: fletch.v1.SnapshotRecord.Quarantined
+	(*SnapshotRecord_Event)(nil),       // 43: fletch.v1.SnapshotRecord.Event
+	(*SnapshotRecord_Output)(nil),      // 44: fletch.v1.SnapshotRecord.Output
+	(*SnapshotRecord_Failure)(nil),     // 45: fletch.v1.SnapshotRecord.Failure
+	(*SnapshotRecord_Stage)(nil),       // 46: fletch.v1.SnapshotRecord.Stage
+	(*SnapshotRecord_Exchange)(nil),    // 47: fletch.v1.SnapshotRecord.Exchange
+	(*SnapshotRecord_Tasks)(nil),       // 48: fletch.v1.SnapshotRecord.Tasks
+	(*SnapshotRecord_Task)(nil),        // 49: fletch.v1.SnapshotRecord.Task
+	(*SnapshotRecord_Holder)(nil),      // 50: fletch.v1.SnapshotRecord.Holder
+	(*SnapshotRecord_End)(nil),         // 51: fletch.v1.SnapshotRecord.End
+	nil,                                // 52: fletch.v1.SnapshotRecord.Job.CountersEntry
+	nil,                                // 53: fletch.v1.SnapshotRecord.LoopState.CountersEntry
+	(*NodeSplits)(nil),                 // 54: fletch.v1.NodeSplits
+	(*Graph)(nil),                      // 55: fletch.v1.Graph
+	(*JobPlan)(nil),                    // 56: fletch.v1.JobPlan
+	(*Listing)(nil),                    // 57: fletch.v1.Listing
+	(*Division)(nil),                   // 58: fletch.v1.Division
+	(*Result)(nil),                     // 59: fletch.v1.Result
+	(*Split)(nil),                      // 60: fletch.v1.Split
+	(*CallCounts)(nil),                 // 61: fletch.v1.CallCounts
+	(*Tally)(nil),                      // 62: fletch.v1.Tally
+	(*Part)(nil),                       // 63: fletch.v1.Part
+	(*Quarantine)(nil),                 // 64: fletch.v1.Quarantine
+	(*Stage)(nil),                      // 65: fletch.v1.Stage
+	(*Metrics)(nil),                    // 66: fletch.v1.Metrics
+	(*Skew)(nil),                       // 67: fletch.v1.Skew
+	(*StageSpec)(nil),                  // 68: fletch.v1.StageSpec
+	(*Task)(nil),                       // 69: fletch.v1.Task
+	(*Checksum)(nil),                   // 70: fletch.v1.Checksum
 }
 var file_fletch_v1_replica_proto_depIdxs = []int32{
 	2,  // 0: fletch.v1.LogEntry.commands:type_name -> fletch.v1.LogCommand
@@ -4862,81 +4901,84 @@ var file_fletch_v1_replica_proto_depIdxs = []int32{
 	31, // 21: fletch.v1.LogCommand.set_quota:type_name -> fletch.v1.LogCommand.SetQuota
 	21, // 22: fletch.v1.LogCommand.cleaned:type_name -> fletch.v1.LogCommand.Cleaned
 	20, // 23: fletch.v1.LogCommand.used:type_name -> fletch.v1.LogCommand.Used
-	33, // 24: fletch.v1.SnapshotRecord.head:type_name -> fletch.v1.SnapshotRecord.Head
-	34, // 25: fletch.v1.SnapshotRecord.worker:type_name -> fletch.v1.SnapshotRecord.Worker
-	35, // 26: fletch.v1.SnapshotRecord.audit:type_name -> fletch.v1.SnapshotRecord.Audit
-	36, // 27: fletch.v1.SnapshotRecord.job:type_name -> fletch.v1.SnapshotRecord.Job
-	51, // 28: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
-	43, // 29: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
-	45, // 30: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
-	44, // 31: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
+	36, // 24: fletch.v1.SnapshotRecord.head:type_name -> fletch.v1.SnapshotRecord.Head
+	37, // 25: fletch.v1.SnapshotRecord.worker:type_name -> fletch.v1.SnapshotRecord.Worker
+	38, // 26: fletch.v1.SnapshotRecord.audit:type_name -> fletch.v1.SnapshotRecord.Audit
+	39, // 27: fletch.v1.SnapshotRecord.job:type_name -> fletch.v1.SnapshotRecord.Job
+	54, // 28: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
+	46, // 29: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
+	48, // 30: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
+	47, // 31: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
 	3,  // 32: fletch.v1.SnapshotRecord.token:type_name -> fletch.v1.Token
 	9,  // 33: fletch.v1.SnapshotRecord.quota:type_name -> fletch.v1.Quota
-	48, // 34: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
-	52, // 35: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
-	51, // 36: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
+	51, // 34: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
+	55, // 35: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
+	54, // 36: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
 	5,  // 37: fletch.v1.LogCommand.Submit.settings:type_name -> fletch.v1.ReplicatedSettings
 	6,  // 38: fletch.v1.LogCommand.Submit.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	53, // 39: fletch.v1.LogCommand.Submit.plan:type_name -> fletch.v1.JobPlan
-	54, // 40: fletch.v1.LogCommand.Listed.listing:type_name -> fletch.v1.Listing
-	53, // 41: fletch.v1.LogCommand.Listed.plan:type_name -> fletch.v1.JobPlan
+	56, // 39: fletch.v1.LogCommand.Submit.plan:type_name -> fletch.v1.JobPlan
+	57, // 40: fletch.v1.LogCommand.Listed.listing:type_name -> fletch.v1.Listing
+	56, // 41: fletch.v1.LogCommand.Listed.plan:type_name -> fletch.v1.JobPlan
 	4,  // 42: fletch.v1.LogCommand.Move.attempts:type_name -> fletch.v1.ReplicatedAttempt
-	47, // 43: fletch.v1.LogCommand.Move.from:type_name -> fletch.v1.SnapshotRecord.Holder
-	47, // 44: fletch.v1.LogCommand.Move.to:type_name -> fletch.v1.SnapshotRecord.Holder
-	55, // 45: fletch.v1.LogCommand.Plan.divisions:type_name -> fletch.v1.Division
+	50, // 43: fletch.v1.LogCommand.Move.from:type_name -> fletch.v1.SnapshotRecord.Holder
+	50, // 44: fletch.v1.LogCommand.Move.to:type_name -> fletch.v1.SnapshotRecord.Holder
+	58, // 45: fletch.v1.LogCommand.Plan.divisions:type_name -> fletch.v1.Division
 	4,  // 46: fletch.v1.LogCommand.Commit.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	56, // 47: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
+	59, // 47: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
 	4,  // 48: fletch.v1.LogCommand.Fail.attempt:type_name -> fletch.v1.ReplicatedAttempt
 	4,  // 49: fletch.v1.LogCommand.Fail.lost:type_name -> fletch.v1.ReplicatedAttempt
 	26, // 50: fletch.v1.LogCommand.Fail.running:type_name -> fletch.v1.LogCommand.Ordered
-	53, // 51: fletch.v1.LogCommand.Fail.plan:type_name -> fletch.v1.JobPlan
-	57, // 52: fletch.v1.LogCommand.Fail.splits:type_name -> fletch.v1.Split
-	26, // 53: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
-	26, // 54: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
-	4,  // 55: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	58, // 56: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
-	28, // 57: fletch.v1.LogCommand.Note.incident:type_name -> fletch.v1.LogCommand.Incident
-	26, // 58: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
-	9,  // 59: fletch.v1.LogCommand.SetQuota.quota:type_name -> fletch.v1.Quota
-	52, // 60: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
-	5,  // 61: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
-	42, // 62: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
-	49, // 63: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
-	59, // 64: fletch.v1.SnapshotRecord.Job.tallies:type_name -> fletch.v1.Tally
-	41, // 65: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
-	40, // 66: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
-	39, // 67: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
-	6,  // 68: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	37, // 69: fletch.v1.SnapshotRecord.Job.loops:type_name -> fletch.v1.SnapshotRecord.Loop
-	53, // 70: fletch.v1.SnapshotRecord.Job.plan:type_name -> fletch.v1.JobPlan
-	38, // 71: fletch.v1.SnapshotRecord.Loop.current:type_name -> fletch.v1.SnapshotRecord.LoopState
-	38, // 72: fletch.v1.SnapshotRecord.Loop.saved:type_name -> fletch.v1.SnapshotRecord.LoopState
-	44, // 73: fletch.v1.SnapshotRecord.Loop.written:type_name -> fletch.v1.SnapshotRecord.Exchange
-	4,  // 74: fletch.v1.SnapshotRecord.LoopState.attempts:type_name -> fletch.v1.ReplicatedAttempt
-	47, // 75: fletch.v1.SnapshotRecord.LoopState.holders:type_name -> fletch.v1.SnapshotRecord.Holder
-	60, // 76: fletch.v1.SnapshotRecord.LoopState.pieces:type_name -> fletch.v1.Part
-	50, // 77: fletch.v1.SnapshotRecord.LoopState.counters:type_name -> fletch.v1.SnapshotRecord.LoopState.CountersEntry
-	59, // 78: fletch.v1.SnapshotRecord.LoopState.tallies:type_name -> fletch.v1.Tally
-	61, // 79: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
-	28, // 80: fletch.v1.SnapshotRecord.Event.incident:type_name -> fletch.v1.LogCommand.Incident
-	4,  // 81: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	62, // 82: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
-	63, // 83: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
-	64, // 84: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
-	65, // 85: fletch.v1.SnapshotRecord.Stage.spec:type_name -> fletch.v1.StageSpec
-	46, // 86: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
-	66, // 87: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
-	47, // 88: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
-	4,  // 89: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
-	47, // 90: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
-	56, // 91: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
-	42, // 92: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
-	67, // 93: fletch.v1.SnapshotRecord.Task.checksums:type_name -> fletch.v1.Checksum
-	94, // [94:94] is the sub-list for method output_type
-	94, // [94:94] is the sub-list for method input_type
-	94, // [94:94] is the sub-list for extension type_name
-	94, // [94:94] is the sub-list for extension extendee
-	0,  // [0:94] is the sub-list for field type_name
+	56, // 51: fletch.v1.LogCommand.Fail.plan:type_name -> fletch.v1.JobPlan
+	60, // 52: fletch.v1.LogCommand.Fail.splits:type_name -> fletch.v1.Split
+	33, // 53: fletch.v1.LogCommand.Fail.counters:type_name -> fletch.v1.LogCommand.Fail.CountersEntry
+	26, // 54: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
+	34, // 55: fletch.v1.LogCommand.Cancel.counters:type_name -> fletch.v1.LogCommand.Cancel.CountersEntry
+	26, // 56: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
+	4,  // 57: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	61, // 58: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
+	28, // 59: fletch.v1.LogCommand.Note.incident:type_name -> fletch.v1.LogCommand.Incident
+	26, // 60: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
+	35, // 61: fletch.v1.LogCommand.Expire.counters:type_name -> fletch.v1.LogCommand.Expire.CountersEntry
+	9,  // 62: fletch.v1.LogCommand.SetQuota.quota:type_name -> fletch.v1.Quota
+	55, // 63: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
+	5,  // 64: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
+	45, // 65: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
+	52, // 66: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
+	62, // 67: fletch.v1.SnapshotRecord.Job.tallies:type_name -> fletch.v1.Tally
+	44, // 68: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
+	43, // 69: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
+	42, // 70: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
+	6,  // 71: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
+	40, // 72: fletch.v1.SnapshotRecord.Job.loops:type_name -> fletch.v1.SnapshotRecord.Loop
+	56, // 73: fletch.v1.SnapshotRecord.Job.plan:type_name -> fletch.v1.JobPlan
+	41, // 74: fletch.v1.SnapshotRecord.Loop.current:type_name -> fletch.v1.SnapshotRecord.LoopState
+	41, // 75: fletch.v1.SnapshotRecord.Loop.saved:type_name -> fletch.v1.SnapshotRecord.LoopState
+	47, // 76: fletch.v1.SnapshotRecord.Loop.written:type_name -> fletch.v1.SnapshotRecord.Exchange
+	4,  // 77: fletch.v1.SnapshotRecord.LoopState.attempts:type_name -> fletch.v1.ReplicatedAttempt
+	50, // 78: fletch.v1.SnapshotRecord.LoopState.holders:type_name -> fletch.v1.SnapshotRecord.Holder
+	63, // 79: fletch.v1.SnapshotRecord.LoopState.pieces:type_name -> fletch.v1.Part
+	53, // 80: fletch.v1.SnapshotRecord.LoopState.counters:type_name -> fletch.v1.SnapshotRecord.LoopState.CountersEntry
+	62, // 81: fletch.v1.SnapshotRecord.LoopState.tallies:type_name -> fletch.v1.Tally
+	64, // 82: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
+	28, // 83: fletch.v1.SnapshotRecord.Event.incident:type_name -> fletch.v1.LogCommand.Incident
+	4,  // 84: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	65, // 85: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
+	66, // 86: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
+	67, // 87: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
+	68, // 88: fletch.v1.SnapshotRecord.Stage.spec:type_name -> fletch.v1.StageSpec
+	49, // 89: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
+	69, // 90: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
+	50, // 91: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
+	4,  // 92: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
+	50, // 93: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
+	59, // 94: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
+	45, // 95: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
+	70, // 96: fletch.v1.SnapshotRecord.Task.checksums:type_name -> fletch.v1.Checksum
+	97, // [97:97] is the sub-list for method output_type
+	97, // [97:97] is the sub-list for method input_type
+	97, // [97:97] is the sub-list for extension type_name
+	97, // [97:97] is the sub-list for extension extendee
+	0,  // [0:97] is the sub-list for field type_name
 }
 
 func init() { file_fletch_v1_replica_proto_init() }
@@ -4990,7 +5032,7 @@ func file_fletch_v1_replica_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fletch_v1_replica_proto_rawDesc), len(file_fletch_v1_replica_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   51,
+			NumMessages:   54,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,10 +1,14 @@
 package api
 
-import "fletch/internal/base/plan"
+import (
+	"google.golang.org/protobuf/proto"
+
+	"fletch/internal/base/plan"
+)
 
 // ResultOf returns the message for a result.
 func ResultOf(r *plan.Result) *Result {
-	m := &Result{Parts: partsOf(r.Parts), Counters: countersOf(r.Counters), Metrics: MetricsOf(r.Metrics), Quarantine: QuarantineOf(r.Quarantine)}
+	m := &Result{Parts: partsOf(r.Parts), Counters: CountersOf(r.Counters), Metrics: MetricsOf(r.Metrics), Quarantine: QuarantineOf(r.Quarantine)}
 	m.Checksums = ChecksumsOf(r.Checksums)
 	m.Tallies = TalliesOf(r.Tallies)
 	for _, s := range r.Shuffles {
@@ -134,9 +138,9 @@ func (m *CallCounts) Plan() plan.CallCounts {
 	}
 }
 
-// countersOf makes the names of the user's counters valid for a message. If two names become equal, their values are
+// CountersOf makes the names of the user's counters valid for a message. If two names become equal, their values are
 // added.
-func countersOf(counters map[string]int64) map[string]int64 {
+func CountersOf(counters map[string]int64) map[string]int64 {
 	if len(counters) == 0 {
 		return nil
 	}
@@ -152,4 +156,15 @@ func (c *checker) counters(m map[string]int64) map[string]int64 {
 		return nil
 	}
 	return m
+}
+
+// maxCountedBytes is more than the counters of an attempt take, even if masking and Text have lengthened their names.
+const maxCountedBytes = 1 << 20
+
+// Checked returns the counters, or nil if they are larger than those of an attempt can be.
+func (m *AttemptCounters) Checked() map[string]int64 {
+	if len(m.GetCounters()) > maxCounters || proto.Size(m) > maxCountedBytes {
+		return nil
+	}
+	return m.GetCounters()
 }

@@ -358,6 +358,7 @@ type Heartbeat struct {
 	Jobs          []*JobUsage            `protobuf:"bytes,22,rep,name=jobs,proto3" json:"jobs,omitempty"`
 	Probed        []*Probed              `protobuf:"bytes,23,rep,name=probed,proto3" json:"probed,omitempty"`                           // each is sent once
 	DiskFiller    string                 `protobuf:"bytes,24,opt,name=disk_filler,json=diskFiller,proto3" json:"disk_filler,omitempty"` // the job that has filled the disk within the last seconds
+	Counted       []*AttemptCounters     `protobuf:"bytes,25,rep,name=counted,proto3" json:"counted,omitempty"`                         // of some running attempts, which take turns
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -495,6 +496,13 @@ func (x *Heartbeat) GetDiskFiller() string {
 		return x.DiskFiller
 	}
 	return ""
+}
+
+func (x *Heartbeat) GetCounted() []*AttemptCounters {
+	if x != nil {
+		return x.Counted
+	}
+	return nil
 }
 
 // JobUsage is what a job has used on a worker since the worker got its JobOrder.
@@ -1894,7 +1902,7 @@ const file_fletch_v1_worker_proto_rawDesc = "" +
 	"\blandlock\x18\x1f \x01(\rR\blandlock\x12\x16\n" +
 	"\x06former\x18\x1e \x03(\tR\x06former\x12\x16\n" +
 	"\x06labels\x18  \x03(\tR\x06labels\x12\x1c\n" +
-	"\tdedicated\x18! \x01(\bR\tdedicated\"\xb9\x04\n" +
+	"\tdedicated\x18! \x01(\bR\tdedicated\"\xef\x04\n" +
 	"\tHeartbeat\x12-\n" +
 	"\x05ended\x18\x01 \x03(\v2\x17.fletch.v1.AttemptEndedR\x05ended\x126\n" +
 	"\bprogress\x18\x02 \x03(\v2\x1a.fletch.v1.AttemptProgressR\bprogress\x12%\n" +
@@ -1913,7 +1921,8 @@ const file_fletch_v1_worker_proto_rawDesc = "" +
 	"\x04jobs\x18\x16 \x03(\v2\x13.fletch.v1.JobUsageR\x04jobs\x12)\n" +
 	"\x06probed\x18\x17 \x03(\v2\x11.fletch.v1.ProbedR\x06probed\x12\x1f\n" +
 	"\vdisk_filler\x18\x18 \x01(\tR\n" +
-	"diskFiller\"\x9a\x01\n" +
+	"diskFiller\x124\n" +
+	"\acounted\x18\x19 \x03(\v2\x1a.fletch.v1.AttemptCountersR\acounted\"\x9a\x01\n" +
 	"\bJobUsage\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x1b\n" +
 	"\tcpu_nanos\x18\x02 \x01(\x03R\bcpuNanos\x12\x1d\n" +
@@ -2062,13 +2071,14 @@ var file_fletch_v1_worker_proto_goTypes = []any{
 	(*AttemptEnded)(nil),      // 22: fletch.v1.AttemptEnded
 	(*AttemptProgress)(nil),   // 23: fletch.v1.AttemptProgress
 	(*StoreStatus)(nil),       // 24: fletch.v1.StoreStatus
-	(*Epochs)(nil),            // 25: fletch.v1.Epochs
-	(*RateGrants)(nil),        // 26: fletch.v1.RateGrants
-	(*Graph)(nil),             // 27: fletch.v1.Graph
-	(*Stage)(nil),             // 28: fletch.v1.Stage
-	(*Environment)(nil),       // 29: fletch.v1.Environment
-	(*ExchangeProducers)(nil), // 30: fletch.v1.ExchangeProducers
-	(*Task)(nil),              // 31: fletch.v1.Task
+	(*AttemptCounters)(nil),   // 25: fletch.v1.AttemptCounters
+	(*Epochs)(nil),            // 26: fletch.v1.Epochs
+	(*RateGrants)(nil),        // 27: fletch.v1.RateGrants
+	(*Graph)(nil),             // 28: fletch.v1.Graph
+	(*Stage)(nil),             // 29: fletch.v1.Stage
+	(*Environment)(nil),       // 30: fletch.v1.Environment
+	(*ExchangeProducers)(nil), // 31: fletch.v1.ExchangeProducers
+	(*Task)(nil),              // 32: fletch.v1.Task
 }
 var file_fletch_v1_worker_proto_depIdxs = []int32{
 	1,  // 0: fletch.v1.WorkerMessage.hello:type_name -> fletch.v1.Hello
@@ -2081,33 +2091,34 @@ var file_fletch_v1_worker_proto_depIdxs = []int32{
 	4,  // 7: fletch.v1.Heartbeat.usage:type_name -> fletch.v1.Usage
 	3,  // 8: fletch.v1.Heartbeat.jobs:type_name -> fletch.v1.JobUsage
 	19, // 9: fletch.v1.Heartbeat.probed:type_name -> fletch.v1.Probed
-	6,  // 10: fletch.v1.MasterMessage.welcome:type_name -> fletch.v1.Welcome
-	7,  // 11: fletch.v1.MasterMessage.job:type_name -> fletch.v1.JobOrder
-	9,  // 12: fletch.v1.MasterMessage.producers:type_name -> fletch.v1.ProducersOrder
-	10, // 13: fletch.v1.MasterMessage.start:type_name -> fletch.v1.StartOrder
-	11, // 14: fletch.v1.MasterMessage.stop:type_name -> fletch.v1.StopOrder
-	12, // 15: fletch.v1.MasterMessage.done:type_name -> fletch.v1.Done
-	15, // 16: fletch.v1.MasterMessage.end_job:type_name -> fletch.v1.EndJob
-	25, // 17: fletch.v1.MasterMessage.epochs:type_name -> fletch.v1.Epochs
-	13, // 18: fletch.v1.MasterMessage.leave:type_name -> fletch.v1.Leave
-	14, // 19: fletch.v1.MasterMessage.released:type_name -> fletch.v1.Released
-	8,  // 20: fletch.v1.MasterMessage.staging:type_name -> fletch.v1.StagingOrder
-	26, // 21: fletch.v1.MasterMessage.rates:type_name -> fletch.v1.RateGrants
-	16, // 22: fletch.v1.MasterMessage.copy:type_name -> fletch.v1.CopyOrder
-	18, // 23: fletch.v1.MasterMessage.probe:type_name -> fletch.v1.ProbeOrder
-	27, // 24: fletch.v1.JobOrder.graph:type_name -> fletch.v1.Graph
-	28, // 25: fletch.v1.JobOrder.stages:type_name -> fletch.v1.Stage
-	29, // 26: fletch.v1.JobOrder.environment:type_name -> fletch.v1.Environment
-	20, // 27: fletch.v1.StagingOrder.outputs:type_name -> fletch.v1.StagingOrder.OutputsEntry
-	30, // 28: fletch.v1.ProducersOrder.exchanges:type_name -> fletch.v1.ExchangeProducers
-	31, // 29: fletch.v1.StartOrder.task:type_name -> fletch.v1.Task
-	0,  // 30: fletch.v1.Workers.Connect:input_type -> fletch.v1.WorkerMessage
-	5,  // 31: fletch.v1.Workers.Connect:output_type -> fletch.v1.MasterMessage
-	31, // [31:32] is the sub-list for method output_type
-	30, // [30:31] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	25, // 10: fletch.v1.Heartbeat.counted:type_name -> fletch.v1.AttemptCounters
+	6,  // 11: fletch.v1.MasterMessage.welcome:type_name -> fletch.v1.Welcome
+	7,  // 12: fletch.v1.MasterMessage.job:type_name -> fletch.v1.JobOrder
+	9,  // 13: fletch.v1.MasterMessage.producers:type_name -> fletch.v1.ProducersOrder
+	10, // 14: fletch.v1.MasterMessage.start:type_name -> fletch.v1.StartOrder
+	11, // 15: fletch.v1.MasterMessage.stop:type_name -> fletch.v1.StopOrder
+	12, // 16: fletch.v1.MasterMessage.done:type_name -> fletch.v1.Done
+	15, // 17: fletch.v1.MasterMessage.end_job:type_name -> fletch.v1.EndJob
+	26, // 18: fletch.v1.MasterMessage.epochs:type_name -> fletch.v1.Epochs
+	13, // 19: fletch.v1.MasterMessage.leave:type_name -> fletch.v1.Leave
+	14, // 20: fletch.v1.MasterMessage.released:type_name -> fletch.v1.Released
+	8,  // 21: fletch.v1.MasterMessage.staging:type_name -> fletch.v1.StagingOrder
+	27, // 22: fletch.v1.MasterMessage.rates:type_name -> fletch.v1.RateGrants
+	16, // 23: fletch.v1.MasterMessage.copy:type_name -> fletch.v1.CopyOrder
+	18, // 24: fletch.v1.MasterMessage.probe:type_name -> fletch.v1.ProbeOrder
+	28, // 25: fletch.v1.JobOrder.graph:type_name -> fletch.v1.Graph
+	29, // 26: fletch.v1.JobOrder.stages:type_name -> fletch.v1.Stage
+	30, // 27: fletch.v1.JobOrder.environment:type_name -> fletch.v1.Environment
+	20, // 28: fletch.v1.StagingOrder.outputs:type_name -> fletch.v1.StagingOrder.OutputsEntry
+	31, // 29: fletch.v1.ProducersOrder.exchanges:type_name -> fletch.v1.ExchangeProducers
+	32, // 30: fletch.v1.StartOrder.task:type_name -> fletch.v1.Task
+	0,  // 31: fletch.v1.Workers.Connect:input_type -> fletch.v1.WorkerMessage
+	5,  // 32: fletch.v1.Workers.Connect:output_type -> fletch.v1.MasterMessage
+	32, // [32:33] is the sub-list for method output_type
+	31, // [31:32] is the sub-list for method input_type
+	31, // [31:31] is the sub-list for extension type_name
+	31, // [31:31] is the sub-list for extension extendee
+	0,  // [0:31] is the sub-list for field type_name
 }
 
 func init() { file_fletch_v1_worker_proto_init() }

@@ -3,8 +3,6 @@ package render
 import (
 	"fmt"
 	"io"
-	"maps"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -75,10 +73,7 @@ func Summary(w io.Writer, j report.Job) {
 			fmt.Fprintf(w, "  %s  %s\n", e.Time.Local().Format(time.TimeOnly), terminal.Line(e.Text))
 		}
 	}
-	if len(j.Counters) > 0 {
-		fmt.Fprint(w, "\ncounters\n")
-		writeTable(w, "  ", counterTable(j.Counters))
-	}
+	writeCounters(w, &j)
 	if len(j.Outputs) > 0 {
 		fmt.Fprint(w, "\noutputs\n")
 		writeTable(w, "  ", outputTable(j.Outputs))
@@ -277,15 +272,6 @@ func failure(text string) string {
 		before = "  "
 	}
 	return b.String()
-}
-
-// counterTable shows every digit, because the user may want to compare the counters.
-func counterTable(counters map[string]int64) []*column {
-	table := []*column{{}, {right: true}}
-	for _, name := range slices.Sorted(maps.Keys(counters)) {
-		addRow(table, name, exact(counters[name]))
-	}
-	return table
 }
 
 func outputTable(outputs []report.Output) []*column {

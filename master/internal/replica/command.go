@@ -28,7 +28,7 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 		fail := &api.LogCommand_Fail{
 			Attempt: attemptOf(c.Attempt), Class: uint32(c.Class), Message: api.Text(c.Message), Worker: api.Text(c.Worker), Epoch: c.Epoch,
 			OrderedUnixNanos: nanos(c.Ordered), Running: runningOf(c.Running), Damaged: c.Damaged, Plan: api.JobPlanOf(c.Replan.Plan),
-			Ending: uint32(c.Ending),
+			Ending: uint32(c.Ending), Counters: api.CountersOf(c.Counters),
 			Splits: api.EachAt(c.Replan.Splits, api.SplitOf), Lost: api.Each(c.Lost, attemptOf), ExceededBytes: c.ExceededBytes,
 		}
 		return &api.LogCommand{Command: &api.LogCommand_Fail_{Fail: fail}, AtUnixNanos: nanos(c.At)}, nil
@@ -45,6 +45,7 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 		return &api.LogCommand{Command: &api.LogCommand_Abort_{Abort: abort}, AtUnixNanos: nanos(c.At)}, nil
 	case state.Cancel:
 		cancel := &api.LogCommand_Cancel{Job: api.Text(c.Job), Reason: api.Text(c.Reason), User: api.Text(c.User), Running: runningOf(c.Running)}
+		cancel.Counters = api.CountersOf(c.Counters)
 		return &api.LogCommand{Command: &api.LogCommand_Cancel_{Cancel: cancel}, AtUnixNanos: nanos(c.At)}, nil
 	case state.Register:
 		register := &api.LogCommand_Register{
@@ -78,6 +79,7 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 		return recoverMessage(&c)
 	case state.Expire:
 		expire := &api.LogCommand_Expire{Job: api.Text(c.Job), Running: runningOf(c.Running)}
+		expire.Counters = api.CountersOf(c.Counters)
 		return &api.LogCommand{Command: &api.LogCommand_Expire_{Expire: expire}, AtUnixNanos: nanos(c.At)}, nil
 	case state.AddToken:
 		return &api.LogCommand{Command: &api.LogCommand_AddToken{AddToken: tokenMessage(c.Token)}, AtUnixNanos: nanos(c.At)}, nil
@@ -118,7 +120,7 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 			Attempt: attempt(c.Fail.GetAttempt()), Class: class, Message: c.Fail.GetMessage(), Worker: c.Fail.GetWorker(), Epoch: c.Fail.GetEpoch(), At: at,
 			Ordered: timeOf(c.Fail.GetOrderedUnixNanos()), Running: running(c.Fail.GetRunning()), Damaged: c.Fail.GetDamaged(), Replan: replan,
 			Lost: api.Each(c.Fail.GetLost(), attempt), ExceededBytes: c.Fail.GetExceededBytes(),
-			Ending: state.Ending(c.Fail.GetEnding()),
+			Ending: state.Ending(c.Fail.GetEnding()), Counters: c.Fail.GetCounters(),
 		}, cmp.Or(err, unread)
 	case *api.LogCommand_Publish_:
 		return state.Publish{Job: c.Publish.GetJob(), At: at}, nil
@@ -132,7 +134,10 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 			Ending: state.Ending(c.Abort.GetEnding()),
 		}, err
 	case *api.LogCommand_Cancel_:
-		return state.Cancel{Job: c.Cancel.GetJob(), Reason: c.Cancel.GetReason(), User: c.Cancel.GetUser(), At: at, Running: running(c.Cancel.GetRunning())}, nil
+		return state.Cancel{
+			Job: c.Cancel.GetJob(), Reason: c.Cancel.GetReason(), User: c.Cancel.GetUser(), At: at,
+			Running: running(c.Cancel.GetRunning()), Counters: c.Cancel.GetCounters(),
+		}, nil
 	case *api.LogCommand_Register_:
 		r := c.Register
 		return state.Register{Worker: r.GetWorker(), Incarnation: r.GetIncarnation(), Address: r.GetAddress(), At: at}, nil
@@ -160,7 +165,9 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 	case *api.LogCommand_Recover_:
 		return recoverCommand(c.Recover, at)
 	case *api.LogCommand_Expire_:
-		return state.Expire{Job: c.Expire.GetJob(), At: at, Running: running(c.Expire.GetRunning())}, nil
+		return state.Expire{
+			Job: c.Expire.GetJob(), At: at, Running: running(c.Expire.GetRunning()), Counters: c.Expire.GetCounters(),
+		}, nil
 	case *api.LogCommand_AddToken:
 		return state.AddToken{Token: tokenOf(c.AddToken), At: at}, nil
 	case *api.LogCommand_RevokeToken_:

@@ -72,6 +72,9 @@ func commands() []state.Command {
 		state.Lose{Worker: "w1", Epoch: 7, Reason: "it is silent", At: at, Running: running},
 		state.Cancel{Job: "a", At: at, Running: running},
 		state.Expire{Job: "a", At: at, Running: running},
+		state.Cancel{Job: "a", Counters: map[string]int64{"lines": 1}},
+		state.Expire{Job: "a", Counters: map[string]int64{"lines": 2}},
+		state.Fail{Attempt: commit.Attempt, Counters: map[string]int64{"lines": 3}},
 		state.Fail{Attempt: commit.Attempt, Damaged: true, ExceededBytes: 1 << 30, Replan: state.Replan{Plan: logged.Plan, Splits: []plan.Split{{Opaque: []string{"\xff"}}}}, At: at, Running: running},
 		state.Note{Job: "a", Text: "another master leads", At: at},
 		state.Note{Job: "a", Incident: state.Incident{

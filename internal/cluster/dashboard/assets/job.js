@@ -245,13 +245,15 @@ export class JobView {
   }
 
   results(job) {
+    // Older journals have the counters of a failed job beside the job.
     const counters = Object.entries(this.journal.ended?.counters ?? job?.counters ?? {}).sort(([a], [b]) => (a < b ? -1 : 1));
+    const partial = { running: 'So far, including the running tasks.', failed: 'Up to the failure.', cancelled: 'Up to the cancellation.' }[job?.state];
     const outputs = job?.outputs ?? [];
     if (counters.length + outputs.length === 0) return null;
     return h('div', { class: 'columns' },
       outputs.length > 0 && h('section', null, h('h2', null, 'Outputs'), h('div', { class: 'scroll' }, h('table', null, h('thead', null, h('tr', null, ['path', 'parts', 'rows', 'size'].map((t) => h('th', { scope: 'col' }, t)))),
         h('tbody', null, outputs.map((o) => h('tr', null, h('td', null, h('code', null, o.path)), h('td', null, count(o.parts)), h('td', null, count(o.rows)), h('td', null, bytes(o.bytes)))))))),
-      counters.length > 0 && h('section', null, h('h2', null, 'Counters'), job.state !== 'succeeded' && h('p', { class: 'hint' }, 'Of the tasks that have finished.'), h('div', { class: 'scroll' }, h('table', null, h('tbody', null, counters.map(([name, n]) => h('tr', null, h('th', { scope: 'row' }, name), h('td', null, n.toLocaleString('en')))))))));
+      counters.length > 0 && h('section', null, h('h2', null, 'Counters'), Boolean(partial) && h('p', { class: 'hint' }, partial), h('div', { class: 'scroll' }, h('table', null, h('tbody', null, counters.map(([name, n]) => h('tr', null, h('th', { scope: 'row' }, name), h('td', null, n.toLocaleString('en')))))))));
   }
 
   events() {

@@ -122,9 +122,6 @@ func (w *Writer) changed(dst []byte, c state.Change) []byte {
 	}
 	if c.After.Status.Ended() {
 		end := End{Event: "end", At: w.at(c.After.Finished), Job: render.WithLists(w.Describe(c.After, c.After.Finished))}
-		if c.After.Status != state.Succeeded && c.Before != nil {
-			end.Counters = c.Before.Counters()
-		}
 		dst = line(dst, end)
 	}
 	return dst
@@ -266,8 +263,6 @@ type (
 		Event string     `json:"event"` // end
 		At    int64      `json:"at"`
 		Job   report.Job `json:"job"`
-		// Counters are those of the finished tasks of a job that has not succeeded.
-		Counters map[string]int64 `json:"counters,omitempty"`
 	}
 )
 

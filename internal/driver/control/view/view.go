@@ -25,9 +25,11 @@ type Attempt struct {
 	Rows, Bytes int64     // read so far
 	FileBytes   int64     // read so far, before decompression; zero if Bytes says the same
 	Calls       plan.CallCounts
+	Counted     state.Counted
 }
 
-// Job describes a job at one moment.
+// Job describes a job at one moment. It leaves out the counters of a job that has not ended, because they take a look at
+// each task: see Counters.
 func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 	out := report.Job{ID: j.ID, Name: j.Name(), State: report.State(j.Shown().String()), Seconds: between(j.Submitted, j.Finished, now)}
 	executed := j.Executed()
@@ -65,8 +67,11 @@ func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 			out.LeftOutExample = max(out.LeftOutExample, in.Found.Example) // the largest, so that the example is the same each time
 		}
 	}
+	if j.Status.Ended() {
+		out.Counters = j.Counters()
+	}
 	if j.Status == state.Succeeded {
-		AddCounts(&out, j)
+		AddTallies(&out, j)
 		addOutputs(&out, j)
 	}
 	if run := j.Graph.Run; run != nil && run.Progress != nil {
@@ -216,10 +221,18 @@ func earlierOutputs(g *plan.Graph, totals []plan.StagedTotals) (out []report.Ear
 	return out
 }
 
-// AddCounts adds what the job's finished tasks have counted: the counters, the warnings and the rows of joins.
-func AddCounts(out *report.Job, j *state.Job) {
+// Counters returns the user's counters, including those of running attempts.
+func Counters(j *state.Job, running []Attempt) map[string]int64 {
+	counted := make([]state.Counted, len(running))
+	for i := range running {
+		counted[i] = running[i].Counted
+	}
+	return j.Counters(counted...)
+}
+
+// AddTallies adds the warnings of the job's finished tasks, and the rows of their joins.
+func AddTallies(out *report.Job, j *state.Job) {
 	tallies := j.Tallies()
-	out.Counters = j.Counters()
 	out.Joins = describeJoins(j.Graph, j.Executed(), tallies)
 	out.Warnings = warning.Shown(tallies, func(stage int) int {
 		for i := range out.Stages {

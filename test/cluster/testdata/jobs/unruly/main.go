@@ -74,6 +74,10 @@ func Job(args []string) (*engine.Job, error) {
 				t.Add("splits", 1)
 			}
 		}
+		if *do == "count" && n == splits*each-1 {
+			t.Add("failures", 1)
+			return errors.New("I have counted this")
+		}
 		if *do != "" && n == splits*each-1 {
 			if err := act(*do, t.Alive); err != nil {
 				return err
