@@ -157,31 +157,6 @@ func anyUnseen(f *aggregate.Folding, flag uintptr) bool {
 	return false
 }
 
-// Aggregator is a fold of your own: see engine.Aggregator.
-type Aggregator[V, A, R any] interface {
-	Add(acc *A, v V)
-	Merge(acc *A, other A)
-	Finish(acc A) R
-}
-
-var errNilAggregator = errors.New("the aggregator is nil")
-
-// Fold is the result of an aggregator. To fold whole records, pass the input itself instead of a field. Merge may get empty
-// accumulators. The memory of an accumulator is counted as if it kept each value, so Add must not allocate much more than that.
-func Fold[V, A, R any](into *R, of *V, with Aggregator[V, A, R]) Column {
-	acc, f := reflect.TypeFor[A](), aggregate.Aggregating[V, A](with)
-	c := Column{Name: "Fold", Into: field.To(into), Of: []field.Pointer{field.To(of)}, Err: fold.CheckAccumulator(acc)}
-	if with == nil {
-		c.Err = errNilAggregator
-	}
-	c.States = []fold.State{{Type: acc, Add: ofField(f.Add), Merge: f.Merge, Custom: true, Grows: 2 * int64(unsafe.Sizeof(*of))}}
-	c.Finish = func(into, acc unsafe.Pointer, states []uintptr) bool {
-		*(*R)(into) = with.Finish(*(*A)(unsafe.Add(acc, states[0])))
-		return true
-	}
-	return c
-}
-
 // simple returns a column whose result is the beginning of its state.
 func simple(name string, into field.Pointer, state fold.State, of ...field.Pointer) Column {
 	result := layout.Of(into.Type)

@@ -75,6 +75,8 @@ func TestMistakes(t *testing.T) {
 	mistake(t, "use engine.GroupSorted", func(s *in, r *[]int64) all { return all{agg.Top(r, &s.N, &s.N, 1e6)} })
 	mistake(t, "the aggregator is nil", func(s *in, r *int64) all { return all{agg.Fold[int64, int64](r, &s.N, nil)} })
 	mistake(t, "field sum is not exported", func(s *in, r *int64) all { return all{agg.Fold(r, &s.N, hidden{})} })
+	mistake(t, "a function is nil", func(s *in, r *int64) all { return all{agg.FoldFunc(r, &s.N, nil, nil)} })
+	mistake(t, "chan int", func(s *chan int, r *[]chan int) all { return all{agg.Set(r, s)} })
 	mistake(t, "chan int", func(s *chan int, r *int64) all { return all{agg.CountDistinct(r, s)} })
 	mistake(t, "chan int", func(s, r *chan int) all { return all{agg.MinBy(r, s, &elsewhere)} })
 	mistake(t, "chan int", func(s *in, r *engine.KV[float64, chan int]) all {

@@ -63,7 +63,9 @@ type total struct {
 func step(clusters engine.Dataset[cluster], points engine.Dataset[[]float64]) engine.Dataset[cluster] {
 	members := engine.Process(engine.Broadcast(points, clusters, nearest), checkDimensions)
 	totals := engine.Summarize(members, func(m *member, t *total) agg.Columns {
-		return agg.Columns{agg.Key(&t.Cluster, &m.Cluster), agg.Count(&t.Points), agg.Fold(&t.Sum, &m.Point, vectorSum{})}
+		return agg.Columns{
+			agg.Key(&t.Cluster, &m.Cluster), agg.Count(&t.Points), agg.FoldFunc(&t.Sum, &m.Point, addVector, addVector),
+		}
 	})
 	return engine.LeftJoinOn(clusters, totals, func(c *cluster, t *total) engine.Match { return engine.Equal(&c.ID, &t.Cluster) }, move)
 }
@@ -94,21 +96,16 @@ func checkDimensions(_ *engine.Task, m member, emit func(member)) error {
 	return nil
 }
 
-// vectorSum is an aggregator that adds vectors of equal length.
-type vectorSum struct{}
-
-func (vectorSum) Add(sum *[]float64, vector []float64) {
-	if len(*sum) == 0 {
-		*sum = make([]float64, len(vector))
+// addVector adds a vector to a sum. They have equal lengths, unless one is empty.
+func addVector(sum, vector []float64) []float64 {
+	if len(sum) == 0 {
+		sum = make([]float64, len(vector))
 	}
 	for i, x := range vector {
-		(*sum)[i] += x
+		sum[i] += x
 	}
+	return sum
 }
-
-func (v vectorSum) Merge(sum *[]float64, other []float64) { v.Add(sum, other) }
-
-func (vectorSum) Finish(sum []float64) []float64 { return sum }
 
 // move moves a cluster's centre to the mean of its points. A cluster without points stays where it is.
 func move(c cluster, t engine.Optional[total]) cluster {

@@ -57,7 +57,7 @@ func TestFixedPoint(t *testing.T) {
 	for _, p := range points {
 		for got := range nearest(p, clusters) {
 			sums[got.Cluster].Points++
-			vectorSum{}.Add(&sums[got.Cluster].Sum, p)
+			sums[got.Cluster].Sum = addVector(sums[got.Cluster].Sum, p)
 		}
 	}
 	for i, c := range clusters {
