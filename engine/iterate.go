@@ -22,33 +22,51 @@ type Convergence struct {
 // body is called once, to declare the operators of a round. It may use other datasets of the job, which are computed and shuffled only
 // once. What it computes from state can leave it only through next and done. A record that fails in a round is never quarantined.
 func Iterate[T any](initial Dataset[T], maxRounds int, body func(state Dataset[T]) (next Dataset[T], done Dataset[bool])) (Dataset[T], Dataset[Convergence]) {
-	result, outcome := initial.d.iterate(reflect.TypeFor[T](), maxRounds, body != nil, func(state dataset) (dataset, dataset) {
+	round := func(state dataset) (dataset, *dataset) {
 		next, done := body(Dataset[T]{d: state})
-		return next.d, done.d
-	})
+		return next.d, &done.d
+	}
+	result, outcome := initial.d.iterate("Iterate", reflect.TypeFor[T](), maxRounds, body != nil, round)
 	return Dataset[T]{d: result}, Dataset[Convergence]{d: outcome}
 }
 
-func (in dataset) iterate(typ reflect.Type, rounds int, isGiven bool, body func(dataset) (next, done dataset)) (result, outcome dataset) {
-	head := in.forward("Iterate", typ)
+// Repeat is [Iterate] for exactly n rounds. It returns the dataset that the last round makes, or initial if n is zero.
+func Repeat[T any](initial Dataset[T], n int, body func(state Dataset[T]) Dataset[T]) Dataset[T] {
+	round := func(state dataset) (dataset, *dataset) { return body(Dataset[T]{d: state}).d, nil }
+	result, _ := initial.d.iterate("Repeat", reflect.TypeFor[T](), n, body != nil, round)
+	return Dataset[T]{d: result}
+}
+
+// iterate adds a loop. If done is nil, it runs all of its rounds.
+func (in dataset) iterate(
+	name string, typ reflect.Type, rounds int, isGiven bool, body func(dataset) (next dataset, done *dataset),
+) (result, outcome dataset) {
+	head := in.forward(name, typ)
 	j := head.job
 	if head.require(isGiven, "the function is nil"); rounds == 0 || !isGiven {
 		return in, FromSlice(j, []Convergence{{}}).d
 	}
 	outer := j.loop
-	j.loop = &loop{head: head.node, kept: map[int]dataset{}, varies: map[int]bool{head.node: true}}
-	defer func() { j.loop = outer }()
+	j.loop = &loop{name: name, head: head.node, kept: map[int]dataset{}, varies: map[int]bool{head.node: true}}
+	defer func() {
+		j.dropLookupsOfRounds()
+		j.loop = outer
+	}()
 	next, done := body(head)
-	if next.job != j || done.job != j {
-		head.require(false, "the function must return two datasets of its job")
+	if next.job != j || done != nil && done.job != j {
+		head.require(false, "the function must return datasets of its job")
 		return in, FromSlice(j, []Convergence{{}}).d
 	}
-	next, done = next.inEachRound(typ), done.inEachRound(reflect.TypeFor[bool]())
-	result = next.forward("Iterate.next", typ)
-	outcome = done.gather("Iterate.done", reflect.TypeFor[Convergence](), plan.MakesOrder)
+	next = next.inEachRound(typ)
+	votes, wantsMore := next, exec.Once
+	if done != nil {
+		votes, wantsMore = done.inEachRound(reflect.TypeFor[bool]()), exec.AnyFalse
+	}
+	result = next.forward(name+".next", typ)
+	outcome = votes.gather(name+".done", reflect.TypeFor[Convergence](), plan.MakesOrder)
 	op := outcome.op()
 	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
-		return exec.AnyFalse(exec.RoundRobin(t, outcome.node, port, outcome.typ, 1), unsafe.Pointer(&Convergence{}))
+		return wantsMore(exec.RoundRobin(t, outcome.node, port, outcome.typ, 1), unsafe.Pointer(&Convergence{}))
 	}
 	op.Pull = func(t *exec.Task, _ exec.Source, to exec.Stream) error {
 		to.Consume(exec.NewVector(unsafe.Pointer(&Convergence{t.Rounds, t.Converged}), 1))
@@ -60,6 +78,7 @@ func (in dataset) iterate(typ reflect.Type, rounds int, isGiven bool, body func(
 
 // loop is an Iterate whose body is being declared.
 type loop struct {
+	name   string
 	head   int
 	kept   map[int]dataset // by node: the exchange that keeps its records for all rounds
 	varies map[int]bool    // by node, as far as it is known: its records change from round to round
@@ -86,7 +105,7 @@ func (in dataset) inEachRound(typ reflect.Type) dataset {
 		return in
 	}
 	if _, ok := j.loop.kept[in.node]; !ok {
-		j.loop.kept[in.node] = in.forward("Iterate.keep", typ)
+		j.loop.kept[in.node] = in.forward(j.loop.name+".keep", typ)
 	}
 	return j.loop.kept[in.node]
 }

@@ -16,6 +16,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/callsite"
 	"fletch/engine/internal/operator/call"
+	"fletch/engine/internal/operator/lookup"
 	"fletch/fault"
 	"fletch/internal/base/plan"
 	"fletch/internal/base/plan/jobflags"
@@ -39,6 +40,7 @@ type Job struct {
 
 	ignoredFlags []string // see IgnoreFlags
 
+	lookups   []*lookup.Operator // those that the next operator may read
 	calls     []*call.Operator
 	callSites map[[2]string]string // of the operators that make calls, by name and version
 	spares    int                  // of its nodes: see dataset.spare

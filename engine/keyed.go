@@ -70,16 +70,20 @@ func (in dataset) scatter(name string, out reflect.Type, order plan.Order, side 
 }
 
 // GroupByKey calls f with each key and its values, in the order of the input, and returns everything that f yields. The values stream and
-// can be ranged over once.
+// can be ranged over once. For a function that can fail, count or log, use [ProcessGroups].
 func GroupByKey[K, V, U any](in Dataset[KV[K, V]], f func(K, iter.Seq[V]) iter.Seq[U], opts ...Option) Dataset[U] {
-	return Dataset[U]{d: in.d.group("GroupByKey", reflect.TypeFor[KV[K, V]](), reflect.TypeFor[U](), grouper(f), given(f != nil), opts)}
+	out, _ := in.d.group("GroupByKey", reflect.TypeFor[KV[K, V]](), reflect.TypeFor[U](), grouper(f), given(f != nil), nil, opts)
+	return Dataset[U]{d: out}
 }
 
 // GroupSorted is GroupByKey with each key's values in the given order: GroupSorted(clicks, sessions, Asc(click.time)). Equal values keep the
 // order of the input. The values are sorted on disk if necessary, and stream, so a group may be larger than the memory. Use it for ranks,
 // running totals, differences from the previous value, and sessions.
 func GroupSorted[K, V, U any](in Dataset[KV[K, V]], f func(K, iter.Seq[V]) iter.Seq[U], orders ...Order[V]) Dataset[U] {
-	return Dataset[U]{d: in.d.groupSorted(reflect.TypeFor[KV[K, V]](), reflect.TypeFor[U](), grouper(f), f != nil, criteriaOf(orders))}
+	by := criteriaOf(orders)
+	wrong := cmp.Or(given(f != nil), by.check())
+	out, _ := in.d.group("GroupSorted", reflect.TypeFor[KV[K, V]](), reflect.TypeFor[U](), grouper(f), wrong, by, nil)
+	return Dataset[U]{d: out}
 }
 
 //go:noinline
@@ -94,28 +98,25 @@ func grouper[K, V, U any](f func(K, iter.Seq[V]) iter.Seq[U]) group.Grouper {
 	}
 }
 
-func (in dataset) group(name string, kv, typ reflect.Type, f group.Grouper, wrong error, opts []Option) dataset {
-	out, g := in.grouping(name, kv, typ, f, wrong, opts)
-	out.op().Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error { return g.Run(t, to, src) }
-	return out
-}
-
-func (in dataset) groupSorted(kv, typ reflect.Type, f group.Grouper, isGiven bool, by criteria) dataset {
-	out, g := in.grouping("GroupSorted", kv, typ, f, cmp.Or(given(isGiven), by.check()), nil)
-	offset, columns := kv.Field(1).Offset, sync.OnceValue(by.columnsWithFields)
-	out.op().Given = []uint64{by.directions()}
-	out.op().Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		return g.RunSorted(t, to, src, held.NewOrder(t, out.node, columns(), offset))
-	}
-	return out
-}
-
-// grouping adds the exchange of a grouping, without its reading side.
-func (in dataset) grouping(name string, kv, typ reflect.Type, f group.Grouper, wrong error, opts []Option) (dataset, *group.Operator) {
+// group adds the exchange of a grouping. The values are sorted unless by is empty.
+func (in dataset) group(
+	name string, kv, typ reflect.Type, f group.Grouper, wrong error, by criteria, opts []Option,
+) (dataset, *group.Operator) {
 	side, err := byKey(kv, keyOf(kv), nil)
 	out := in.scatter(name, typ, plan.UsesOrder, side, opts, err, wrong)
-	out.op().Repeats, out.op().Results = true, exec.Lent
-	return out, &group.Operator{Node: out.node, In: []*keyed.Side{side}, Out: out.typ, Call: f, Ordered: out.op().Exchange.Ordered}
+	op := out.op()
+	op.Repeats, op.Results = true, exec.Lent
+	g := &group.Operator{Node: out.node, In: []*keyed.Side{side}, Out: out.typ, Call: f, Ordered: op.Exchange.Ordered}
+	if len(by) == 0 {
+		op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error { return g.Run(t, to, src) }
+		return out, g
+	}
+	offset, columns := kv.Field(1).Offset, sync.OnceValue(by.columnsWithFields)
+	op.Given = []uint64{by.directions()}
+	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
+		return g.RunSorted(t, to, src, held.NewOrder(t, out.node, columns(), offset))
+	}
+	return out, g
 }
 
 // CoGroup calls f with each key that is in either input, together with its values in both, and returns everything that f yields. Values are
@@ -132,7 +133,8 @@ func CoGroup[K, V, W, U any](
 		}
 	}
 	in := pairsOf(left.d, right.d, reflect.TypeFor[KV[K, V]](), reflect.TypeFor[KV[K, W]]())
-	return Dataset[U]{d: in.coGroup(reflect.TypeFor[U](), call, f != nil, opts)}
+	out, _ := in.coGroup("CoGroup", reflect.TypeFor[U](), call, f != nil, opts)
+	return Dataset[U]{d: out}
 }
 
 // pairsOf returns two datasets of KVs as inputs with their keys.
@@ -140,17 +142,17 @@ func pairsOf(left, right dataset, leftKV, rightKV reflect.Type) inputs {
 	return inputs{sides: [2]input{{left, leftKV, keyOf(leftKV), nil}, {right, rightKV, keyOf(rightKV), nil}}}
 }
 
-func (in inputs) coGroup(typ reflect.Type, f group.Grouper, isGiven bool, opts []Option) dataset {
-	out, sides := in.addJoin("CoGroup", typ, plan.UsesOrder, opts)
+func (in inputs) coGroup(name string, typ reflect.Type, f group.Grouper, isGiven bool, opts []Option) (dataset, *group.Operator) {
+	out, sides := in.addJoin(name, typ, plan.UsesOrder, opts)
 	out.require(isGiven, "the function is nil")
 	out.op().Results = exec.Lent
 	g := &group.Operator{Node: out.node, In: sides[:], Out: out.typ, Call: f, Ordered: out.job.ops[out.op().Inputs[0]].Exchange.Ordered}
 	out.op().Join = func(t *exec.Task, left, right exec.Source, to exec.Stream) error { return g.Run(t, to, left, right) }
-	return out
+	return out, g
 }
 
 // MapReduce has the form of the MapReduce paper (Dean and Ghemawat, OSDI 2004): mapper gives keys and values for each record, and reducer
-// is called with each key and its values.
+// is called with each key and its values. For functions that can fail, count or log, use [Process] and [ProcessGroups].
 func MapReduce[T, K, V, U any](in Dataset[T], mapper func(T) iter.Seq2[K, V], reducer func(K, iter.Seq[V]) iter.Seq[U], opts ...Option) Dataset[U] {
 	expand := func(feed *exec.Feed) func(unsafe.Pointer) {
 		yield := exec.Yielding[KV[K, V]](feed)
@@ -159,5 +161,6 @@ func MapReduce[T, K, V, U any](in Dataset[T], mapper func(T) iter.Seq2[K, V], re
 	}
 	kv := reflect.TypeFor[KV[K, V]]()
 	mapped := in.d.flatMap("MapReduce.map", kv, expand, mapper != nil)
-	return Dataset[U]{d: mapped.group("MapReduce.reduce", kv, reflect.TypeFor[U](), grouper(reducer), given(reducer != nil), opts)}
+	out, _ := mapped.group("MapReduce.reduce", kv, reflect.TypeFor[U](), grouper(reducer), given(reducer != nil), nil, opts)
+	return Dataset[U]{d: out}
 }

@@ -126,10 +126,9 @@ func MapBatches[T, U any](in Dataset[T], f func(t *Task, rec arrow.Record) (arro
 
 func (in dataset) mapBatches(typ reflect.Type, f func(t *Task, rec arrow.Record) (arrow.Record, error)) dataset {
 	// A batch has several records, so the result of f may depend on their order.
-	return in.narrow("MapBatches", typ, plan.UsesOrder, given(f != nil), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
-		task := taskOf(t, out.op())
+	return in.withTask("MapBatches", typ, plan.UsesOrder, f != nil, func(task *Task, out dataset, to exec.Stream) exec.Stream {
 		each := func(rec arrow.Record) (arrow.Record, error) { return f(task, rec) }
-		return exec.MapBatches(t, out.node, in.typ.InUTC(), out.typ, each, to)
+		return exec.MapBatches(task.task, out.node, in.typ.InUTC(), out.typ, each, to)
 	})
 }
 

@@ -49,12 +49,14 @@ func TestOrderOfOperators(t *testing.T) {
 			nodeOf(t, engine.Filter(ints, func(engine.KV[int64, int64]) bool { return true })).ID,
 			nodeOf(t, engine.Union(ints, ints)).ID,
 			nodeOf(t, engine.SortBy(ints, key)).ID,
+			nodeOf(t, engine.PartitionBy(ints, 2, func(pair) int { return 0 })).ID,
 		},
 		plan.MakesOrder: {
 			nodeOf(t, engine.Shuffle(ints, 1)).ID,
 			total(agg.Key),
 			total(agg.Sum),
 			total(agg.CountDistinct),
+			nodeOf(t, engine.Summarize(ints, func(p *pair, r *[]int64) agg.Columns { return agg.Columns{agg.Set(r, &p.Key)} })).ID,
 			statistic(agg.Min),
 			statistic(agg.Median),
 			nodeOf(t, engine.Count(ints)).ID,
@@ -74,6 +76,8 @@ func TestOrderOfOperators(t *testing.T) {
 			nodeOf(t, engine.Repartition(ints, 2)).ID,
 			nodeOf(t, engine.TopN(ints, 2, key)).ID,
 			nodeOf(t, engine.GroupByKey(ints, values)).ID,
+			nodeOf(t, engine.ProcessGroups(ints, func(*engine.Task, int64, iter.Seq[int64], func(int)) error { return nil })).ID,
+			nodeOf(t, engine.Summarize(ints, func(p *pair, r *[]int64) agg.Columns { return agg.Columns{agg.List(r, &p.Key)} })).ID,
 			nodeOf(t, engine.Reduce(ints, func(a, _ int64) int64 { return a })).ID,
 			nodeOf(t, engine.CoGroup(ints, ints, func(int64, iter.Seq[int64], iter.Seq[int64]) iter.Seq[int64] {
 				return slices.Values([]int64(nil))

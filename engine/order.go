@@ -81,11 +81,16 @@ func (all criteria) directions() (packed uint64) {
 	return packed
 }
 
-// check returns what is wrong with an order.
+// check returns what is wrong with an order that is required.
 func (all criteria) check() error {
 	if len(all) == 0 {
 		return errors.New("no order is given; use Asc or Desc")
 	}
+	return all.checkEach()
+}
+
+// checkEach returns what is wrong with an order that may be empty.
+func (all criteria) checkEach() error {
 	for _, c := range all {
 		if c.key == nil {
 			return errors.New("an order is the zero value; use Asc or Desc")
@@ -201,23 +206,5 @@ func (in dataset) skip(typ reflect.Type, n int) dataset {
 	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
 		return exec.Pull(t, src, out.typ, exec.Skip(out.typ, int64(op.Given[0]), to))
 	}
-	return out
-}
-
-// Repartition distributes the records over n partitions, round-robin. Each partition is a separate task downstream, however small it is.
-// Use this if single records take long to process. An output written from these partitions has n parts.
-func Repartition[T any](in Dataset[T], n int) Dataset[T] {
-	return Dataset[T]{d: in.d.repartition(reflect.TypeFor[T](), n)}
-}
-
-func (in dataset) repartition(typ reflect.Type, n int) dataset {
-	out := in.exchange("Repartition", typ, plan.UsesOrder, plan.Shuffle{Partitioning: plan.ByRow, Partitions: n}, nil)
-	out.require(n >= 1, "the number of partitions, %d, is below 1", n)
-	op := out.op()
-	op.Moved, op.Permutes = out.typ.Schema(), true
-	op.Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
-		return exec.RoundRobin(t, out.node, port, out.typ, partitions)
-	}
-	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error { return exec.Pull(t, src, out.typ, to) }
 	return out
 }

@@ -24,9 +24,9 @@ func Process[T, U any](in Dataset[T], f func(t *Task, rec T, emit func(U)) error
 }
 
 func (in dataset) process(name string, typ reflect.Type, isGiven bool, f func(t *Task, feed *exec.Feed) func(unsafe.Pointer)) dataset {
-	return in.narrow(name, typ, plan.KeepsOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
-		expand := func(feed *exec.Feed) func(unsafe.Pointer) { return f(taskOf(t, out.op()), feed) }
-		return exec.FlatMap(t, out.node, "emit", in.typ, out.typ, expand, to)
+	return in.withTask(name, typ, plan.KeepsOrder, isGiven, func(task *Task, out dataset, to exec.Stream) exec.Stream {
+		expand := func(feed *exec.Feed) func(unsafe.Pointer) { return f(task, feed) }
+		return exec.FlatMap(task.task, out.node, "emit", in.typ, out.typ, expand, to)
 	}).calling(exec.Lent)
 }
 
@@ -35,8 +35,7 @@ func (in dataset) process(name string, typ reflect.Type, isGiven bool, f func(t 
 func Process2[T, A, B any](in Dataset[T], f func(t *Task, rec T, first func(A), second func(B)) error) (Dataset[A], Dataset[B]) {
 	typ := reflect.TypeFor[either[A, B]]()
 	both := in.d.process("Process2", typ, f != nil, func(t *Task, feed *exec.Feed) func(unsafe.Pointer) {
-		yield := exec.Yielding[either[A, B]](feed)
-		first, second := func(a A) { yield(either[A, B]{Field: 1, First: a}) }, func(b B) { yield(either[A, B]{Field: 2, Second: b}) }
+		first, second := emitters[A, B](feed)
 		return func(rec unsafe.Pointer) {
 			if err := f(t, *(*T)(rec), first, second); err != nil {
 				feed.Fail(err)
@@ -48,9 +47,17 @@ func Process2[T, A, B any](in Dataset[T], f func(t *Task, rec T, first func(A), 
 
 // either is a record for one of two outputs.
 type either[A, B any] struct {
-	Field  uint8 // the index of the one that is set
+	Field  exec.Branch
 	First  A
 	Second B
+}
+
+// emitters returns the functions that feed records of type either.
+func emitters[A, B any](feed *exec.Feed) (first func(A), second func(B)) {
+	yield := exec.Yielding[either[A, B]](feed)
+	first = func(a A) { yield(either[A, B]{Field: 1, First: a}) }
+	second = func(b B) { yield(either[A, B]{Field: 2, Second: b}) }
+	return first, second
 }
 
 // branch returns one field of the records, which are of type either, that have it set.
@@ -85,9 +92,9 @@ func ProcessBatch[T, U any](in Dataset[T], n int, f func(t *Task, recs []T, emit
 }
 
 func (in dataset) processBatch(typ reflect.Type, n int, isGiven bool, f func(*Task, *exec.Feed) func(unsafe.Pointer, int)) dataset {
-	out := in.narrow("ProcessBatch", typ, plan.UsesOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
-		expand := func(feed *exec.Feed) func(unsafe.Pointer, int) { return f(taskOf(t, out.op()), feed) }
-		return exec.ProcessBatch(t, out.node, int(out.op().Given[0]), in.typ, out.typ, expand, to)
+	out := in.withTask("ProcessBatch", typ, plan.UsesOrder, isGiven, func(task *Task, out dataset, to exec.Stream) exec.Stream {
+		expand := func(feed *exec.Feed) func(unsafe.Pointer, int) { return f(task, feed) }
+		return exec.ProcessBatch(task.task, out.node, int(out.op().Given[0]), in.typ, out.typ, expand, to)
 	})
 	out.op().Role, out.op().Given = plan.RoleBatches, []uint64{uint64(n)}
 	out.op().Results = exec.Lent

@@ -14,11 +14,12 @@ import (
 // Task gives a function access to the attempt that runs it. It is passed to functions that can fail, count or log. It is valid until the
 // function returns, and only for the function's goroutine.
 type Task struct {
-	task *exec.Task
-	op   *exec.Operator
+	task    *exec.Task
+	op      *exec.Operator
+	lookups []lookupUse // those that the function may read
 }
 
-func taskOf(t *exec.Task, op *exec.Operator) *Task { return &Task{t, op} }
+func taskOf(t *exec.Task, op *exec.Operator) *Task { return &Task{task: t, op: op} }
 
 // Context ends when the attempt is cancelled. Pass it to calls that wait.
 func (t *Task) Context() context.Context { return t.task.Context }

@@ -159,7 +159,7 @@ func TestLoopMistakes(t *testing.T) {
 			return halve(engine.Union(inner, state))
 		},
 		"must be computed from the state": func(_, initial numbers, _ *numbers) (numbers, engine.Dataset[bool]) { return halve(initial) },
-		"must return two datasets of its job": func(state, _ numbers, _ *numbers) (numbers, engine.Dataset[bool]) {
+		"must return datasets of its job": func(state, _ numbers, _ *numbers) (numbers, engine.Dataset[bool]) {
 			return state, engine.Dataset[bool]{}
 		},
 	} {
@@ -175,5 +175,20 @@ func TestLoopMistakes(t *testing.T) {
 	result, _ := engine.Iterate(engine.Range(engine.NewJob("negative"), 0, 3), -1, halve)
 	if _, err := local.Collect(t.Context(), result); err == nil || !strings.Contains(err.Error(), "the maximum is -1 rounds") {
 		t.Error(err)
+	}
+}
+
+// TestRepeat runs all rounds, even those whose state is empty.
+func TestRepeat(t *testing.T) {
+	for rounds, want := range [][]int64{{5}, {}, {1}, {}, {1}} {
+		job := engine.NewJob("repeat")
+		toggle := func(state numbers) numbers { // a record if there is none
+			sum := totalOf(state)
+			return engine.Map(engine.Filter(sum, func(n int64) bool { return n == 0 }), func(int64) int64 { return 1 })
+		}
+		got, err := local.Collect(t.Context(), engine.Repeat(engine.Range(job, 5, 6), rounds, toggle))
+		if err != nil || !slices.Equal(got, want) {
+			t.Errorf("%d rounds give %v, want %v: %v", rounds, got, want, err)
+		}
 	}
 }

@@ -370,11 +370,13 @@ var steps = []step{
 
 // Each step is also the body of a loop, with the other stream as its state or beside it.
 func init() {
+	steps = append(steps, mapReduceSteps...)
 	for _, body := range slices.Clone(steps) {
 		if body.name != "Checkpoint" {
 			steps = append(steps, step{"Iterate " + body.name, func(s, other stream) stream { return iterated(body, s, other) }})
 		}
 	}
+	steps = append(steps, repeatStep)
 }
 
 // iterated runs two rounds, in each of which the step gets the state as both of its inputs in turn.

@@ -67,9 +67,20 @@ func (t *Task) BlameFunction(err error, stack []byte) error {
 	ofResource := IsOfResource(err)
 	err = t.Blame(err, stack)
 	if e, ok := errors.AsType[*OperatorError](err); ok && !ofResource {
-		e.ofRecord = t.source != nil && t.op != t.root && (t.op >= len(t.program) || t.program[t.op].Kind != plan.Join) // however the join runs
+		e.ofRecord = t.mayQuarantine()
 	}
 	return err
+}
+
+// mayQuarantine reports whether the code that is running works on a record or a group that another run can leave out.
+func (t *Task) mayQuarantine() bool {
+	switch {
+	case t.source == nil:
+		return false
+	case t.op == t.root:
+		return t.inGroup
+	}
+	return t.op >= len(t.program) || t.program[t.op].Kind != plan.Join // however the join runs
 }
 
 // OperatorName returns the name of the current operator.

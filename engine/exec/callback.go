@@ -142,3 +142,6 @@ func (f *Feed) stray() error {
 	return fmt.Errorf("%s was called from another goroutine or after the function had returned, and a record is lost: "+
 		"collect the results, and %[1]s them in the function itself", f.name)
 }
+
+// Task returns the task that the feed belongs to.
+func (f *Feed) Task() *Task { return f.task }

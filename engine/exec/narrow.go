@@ -197,3 +197,11 @@ func AnyFalse(to Stream, record unsafe.Pointer) Stream {
 		return true // the operators upstream may count records
 	}}
 }
+
+// Once returns the stream that ignores its records, and feeds another one with a single record at the end.
+func Once(to Stream, record unsafe.Pointer) Stream {
+	return Stream{Consume: func(Vector) bool { return true }, Finish: func() error {
+		to.Consume(NewVector(record, 1))
+		return to.Finish()
+	}}
+}

@@ -156,7 +156,18 @@ func (s *quarantineFilter) search() bool {
 // try feeds out with the current record. It returns the error of a function that fails on the record. Other failures unwind the
 // run.
 func (s *quarantineFilter) try() (more bool, failure *OperatorError) {
-	t, ended := s.task, false
+	failure = s.task.try(func() { more = s.out(s.current) })
+	if failure != nil {
+		for _, m := range s.task.savepoints {
+			m.restore()
+		}
+	}
+	return more, failure
+}
+
+// try calls f, and returns its failure if that is due to the current record or group.
+func (t *Task) try(f func()) (failure *OperatorError) {
+	ended := false
 	op, row := t.op, t.row
 	defer func() {
 		if ended && t.aborted == nil {
@@ -173,13 +184,10 @@ func (s *quarantineFilter) try() (more bool, failure *OperatorError) {
 			panic(abort{err})
 		}
 		t.aborted, t.op = nil, op
-		for _, m := range t.savepoints {
-			m.restore()
-		}
 	}()
-	more = s.out(s.current)
+	f()
 	ended = true
-	return more, nil
+	return nil
 }
 
 // savepoint saves and restores what a consumer keeps between records, if that decides which records functions see.
@@ -215,7 +223,7 @@ func (s *quarantineFilter) found(failure *OperatorError) {
 	}
 	if files, ok := t.source.(Indirect); ok {
 		if size, whole := files.FileSize(); whole {
-			f.Loss = Loss{LostFile, size}
+			f.Loss = Loss{Kind: LostFile, Bytes: size}
 		}
 	}
 	t.AbortOn(t.Search.add(&f))

@@ -23,8 +23,9 @@ type FailedRecord struct {
 
 // Loss says what a line of the quarantine stands for. It is zero for an ordinary record.
 type Loss struct {
-	Kind  string `json:"lost,omitempty"`
-	Bytes int64  `json:"lost_bytes,omitempty"`
+	Kind    string `json:"lost,omitempty"`
+	Bytes   int64  `json:"lost_bytes,omitempty"`
+	Records int64  `json:"lost_records,omitempty"` // of a group
 }
 
 // The kinds of a Loss.
@@ -32,6 +33,7 @@ const (
 	LostFile       = "file"
 	LostFilePart   = "file_part"
 	LostLongRecord = "long_record"
+	LostGroup      = "group"
 )
 
 // LongRecord is the reason to reject a record of which a reader passes only the beginning.
@@ -49,6 +51,8 @@ type Failures struct {
 	Keep  func(*FailedRecord) error // gets each record; may be nil
 	// Guessed is set if an ID does not say which of the records with its content has failed.
 	Guessed bool
+	// Unconfirmed is set if a group has failed for the first time: see GroupFilter.
+	Unconfirmed bool
 	// Refusals makes a search look for records with OperatorError.Refused too, which takes ten times as long.
 	Refusals bool
 }
@@ -123,7 +127,7 @@ func (t *Task) Quarantine(file string, offset int64, record []byte, why error) (
 	f := NewFailedRecord(id, &OperatorError{Op: t.program[t.root].String(), Position: fmt.Sprintf("%s byte %d", file, offset), Err: why}, string(record))
 	f.File, f.Offset = file, offset
 	if long, ok := errors.AsType[*LongRecord](why); ok {
-		f.Loss = Loss{LostLongRecord, long.Bytes}
+		f.Loss = Loss{Kind: LostLongRecord, Bytes: long.Bytes}
 	}
 	err = t.AddFailed(f)
 	return err == nil, err

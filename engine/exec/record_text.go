@@ -59,11 +59,20 @@ func NumberedType(value reflect.Type) reflect.Type {
 // inputNumber marks a NumberedType, as no job can name it.
 type inputNumber int64
 
-// shown returns a record as errors and the quarantine show it to users, who know nothing of its number.
+// Branch is the first field of a record for one of several outputs: the index of the field that is set.
+type Branch uint8
+
+// shown returns a record as errors and the quarantine show it to users, who know nothing of its number or its branch.
 func (t *Type) shown(rec unsafe.Pointer) any {
 	v := reflect.NewAt(t.Type, rec).Elem()
-	if v.Kind() == reflect.Struct && v.NumField() == 2 && v.Field(0).Type() == reflect.TypeFor[inputNumber]() {
+	if v.Kind() != reflect.Struct || v.NumField() == 0 {
+		return v.Interface()
+	}
+	switch first := v.Field(0); first.Type() {
+	case reflect.TypeFor[inputNumber]():
 		v = v.Field(1)
+	case reflect.TypeFor[Branch]():
+		v = v.Field(int(first.Uint()))
 	}
 	return v.Interface()
 }

@@ -17,7 +17,7 @@ import (
 func ReadSideInput(t *Task, exchange int, typ *Type) Records {
 	return CachedSide(t, exchange, exchange, func() Records {
 		row := t.EnterMany(t.op) // the current record is not to blame for the side input
-		all, err := readAllRecords(t, exchange, typ)
+		all, err := ReadWhole(t, exchange, typ, t.TakeForSideInput)
 		t.AbortOn(t.WithOperator(err))
 		t.row = row
 		return all
@@ -58,7 +58,8 @@ func CachedSide[T any](t *Task, node, exchange int, build func() T) T {
 // sideUse is a node with one of the side inputs that it reads.
 type sideUse struct{ node, exchange int }
 
-func readAllRecords(t *Task, exchange int, typ *Type) (all Records, err error) {
+// ReadWhole decodes all records of a side input. It calls take with the memory that they need, as they arrive.
+func ReadWhole(t *Task, exchange int, typ *Type, take func(bytes int64) error) (all Records, err error) {
 	src, err := t.SideInput(exchange, 0, t.Partitions(exchange))
 	if err != nil {
 		return all, err
@@ -81,7 +82,7 @@ func readAllRecords(t *Task, exchange int, typ *Type) (all Records, err error) {
 		}
 		records = append(records, rec)
 		rows += int(rec.NumRows())
-		if err := t.TakeForSideInput(batch.SizeOf(rec) + rec.NumRows()*int64(typ.Size)); err != nil {
+		if err := take(batch.SizeOf(rec) + rec.NumRows()*int64(typ.Size)); err != nil {
 			return all, err
 		}
 	}
@@ -100,7 +101,7 @@ func readAllRecords(t *Task, exchange int, typ *Type) (all Records, err error) {
 			bytes += listed(recs.At(all.Len + i))
 		}
 		all.Len += d.Len()
-		if err := t.TakeForSideInput(bytes); err != nil {
+		if err := take(bytes); err != nil {
 			return all, err
 		}
 	}

@@ -74,6 +74,8 @@ type Task struct {
 	Shared *State
 	// Kept holds what the attempts of a process share over the rounds of a loop. It is nil outside loops.
 	Kept *State
+	// SideState returns what the attempts of the process share about a side input, also across stages.
+	SideState func(exchange int) *State
 	// Fetches is set in a loop if some of the blocks that the task reads are on other workers.
 	Fetches bool
 	// ObservePart, unless it is nil, is called at the start of each part of a step that the stage's attempts may divide among them, such as
@@ -162,6 +164,7 @@ type run struct {
 	row        int                     // of the current record, in the last batch of source; negative if there is no current record
 	record     func() any              // returns the current record; nil if the root does not pass on what it reads
 	key        func() any              // returns the current key of a function of many records; nil if there is none
+	inGroup    bool                    // the root's function has a group that may be quarantined
 	emitting   int                     // functions that are passing on a vector while they run: see emitted
 	aborted    error                   // the error that unwinds the run
 	atEnd      []func()                // release what the run holds, however it ends

@@ -83,11 +83,13 @@ func (j *Job) Run(ctx context.Context, c *coro.Coroutine, spec Spec, done func(p
 		a.maxFailed = j.MaxFailed
 	}
 	a.kept = j.joinLoop(&j.Stages[spec.Task.Stage])
+	a.sides = j.joinSides(&j.Stages[spec.Task.Stage])
 	leaveResources := j.Program.Enter(j.Stages, spec.Task.Stage, &j.Ledger)
 	defer func() {
 		leaveResources()
 		j.leave(spec.Task.Stage)
 		j.leaveLoop(a.kept)
+		j.leaveSides(a.sides)
 		a.found.close()
 		done(a.result, a.err)
 	}()
@@ -106,7 +108,8 @@ type attempt struct {
 	coroutine *coro.Coroutine
 	spec      Spec
 	shared    *sharedState
-	kept      *sharedState // nil outside loops
+	kept      *sharedState       // nil outside loops
+	sides     map[int]*sideState // by exchange
 	maxFailed int
 
 	runs   int       // so far
@@ -158,9 +161,16 @@ func (a *attempt) searchFailedRecords() (runAgain bool) {
 	a.found.Refusals = refusals
 	failed, search, before := a.err, &a.found.Failures, a.found.Count
 	a.runOnce(a.newRun(search))
+	for a.err == nil && search.Unconfirmed && len(a.found.retracted) < maxRetractions {
+		a.found.retract(a.job.TempDir)
+		a.found.Refusals = refusals
+		a.runOnce(a.newRun(search))
+	}
 	switch {
 	case a.err != nil && (fault.ClassOf(a.err) != fault.User || exec.DamageOf(a.err) != nil):
 		// The search did not finish.
+	case search.Unconfirmed: // other groups fail each time
+		a.err = failed
 	case search.Count == before && !wrongGuess: // no single record causes the failure, or it was temporary
 		a.err = failed
 	case a.maxFailed == 0:

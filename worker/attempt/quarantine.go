@@ -169,6 +169,8 @@ func lossOf(line []byte) plan.Lost {
 		return plan.Lost{FileParts: 1, FileBytes: loss.Bytes}
 	case exec.LostLongRecord:
 		return plan.Lost{LongRecords: 1, LongBytes: loss.Bytes}
+	case exec.LostGroup:
+		return plan.Lost{Groups: 1, GroupRecords: loss.Records}
 	}
 	return plan.Lost{}
 }

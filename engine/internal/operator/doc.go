@@ -5,8 +5,9 @@
 //	quantile   exact quantiles
 //	group      a function of each key and its values
 //	join       joins, lookups and key filters
+//	lookup     the tables of engine.Lookup
 //	multijoin  a join of several inputs, as a chain of those in any order
-//	sorting    sorts, shuffles, ranges, and the first n records
+//	sorting    sorts, shuffles, ranges, chosen partitions, and the first n records
 //	sequence   positions of records: their numbers, and files of a size
 //	call       calls of a service, with retries, rate limits and saved results
 //	pipe       records through another program

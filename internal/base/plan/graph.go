@@ -30,7 +30,7 @@ const (
 	RoleSample                       // chooses records by their positions, so the division of its input must not change
 	RoleBatches                      // passes batches to the job's code, which typically runs a slow model
 	RoleCallFailures                 // yields the failures of a Call
-	RoleBookkeeping                  // only counts the requests or failures of a Call, so users don't see it
+	RoleBookkeeping                  // only serves another operator, as by counting the requests of a Call, so users don't see it
 	RolePlainScan                    // reads columns of files and runs none of the job's code, so it may be repeated
 )
 
@@ -118,12 +118,16 @@ type Partitioning uint8
 
 // The ways of partitioning.
 const (
-	ByHash    Partitioning = iota // by the hash of the key
-	ByRow                         // round-robin
-	ByNothing                     // everything into one partition
-	ByRange                       // by the record's place in an order, so that all records of a partition come before those of the next
-	ByInput                       // by the split or partition that the record was read from, so that records stay together and in order
+	ByHash     Partitioning = iota // by the hash of the key
+	ByRow                          // round-robin
+	ByNothing                      // everything into one partition
+	ByRange                        // by the record's place in an order, so that all records of a partition come before those of the next
+	ByInput                        // by the split or partition that the record was read from, so that records stay together and in order
+	ByFunction                     // by a function of the job
 )
+
+// IsExplicit reports whether the job has asked for the partitions, each of which is then read by a task of its own.
+func (p Partitioning) IsExplicit() bool { return p == ByRow || p == ByFunction }
 
 // Shuffle describes an exchange.
 type Shuffle struct {

@@ -77,7 +77,7 @@ func (p *problems) loops(g *Graph) {
 		n := &g.Nodes[i]
 		if l := n.Loop; l != nil {
 			p.check(HeadAmong(heads, g.Nodes[l.Next].Inputs) == i && HeadAmong(heads, g.Nodes[l.Done].Inputs) == i,
-				"%s: both datasets that the loop's body returns must be computed from the state that it gets", n)
+				"%s: each dataset that the loop's body returns must be computed from the state that it gets", n)
 		}
 		for _, in := range slices.Concat(n.Inputs, n.Sides) {
 			head := heads[in]

@@ -69,6 +69,9 @@ type Lost struct {
 	FileBytes   int64 `json:"file_bytes"`   // of both, as stored
 	LongRecords int64 `json:"long_records"` // that exceed --max-line
 	LongBytes   int64 `json:"long_bytes"`   // of their text
+
+	Groups       int64 `json:"groups"`        // on which a reducer fails
+	GroupRecords int64 `json:"group_records"` // their values
 }
 
 // Add adds the counts of o.
@@ -78,4 +81,6 @@ func (l *Lost) Add(o Lost) {
 	l.FileBytes += o.FileBytes
 	l.LongRecords += o.LongRecords
 	l.LongBytes += o.LongBytes
+	l.Groups += o.Groups
+	l.GroupRecords += o.GroupRecords
 }

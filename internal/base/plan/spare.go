@@ -11,7 +11,7 @@ func (g *Graph) HasSpare(node int) bool {
 		return false
 	}
 	n, spare := &g.Nodes[node], &g.Nodes[node-1]
-	return n.Kind == Narrow && len(n.Sides) == 1 && spare.Keeps() && slices.Equal(spare.Inputs, n.Inputs)
+	return n.Kind == Narrow && len(n.Sides) > 0 && spare.Keeps() && slices.Equal(spare.Inputs, n.Inputs)
 }
 
 // WithSpares returns a copy of the graph in which some spare exchanges are connected.

@@ -145,7 +145,7 @@ func (p *problems) descriptions(name string, n *Node) {
 		}
 	}
 	if x := n.Exchange; x != nil {
-		p.check(x.Partitioning <= ByInput, "%s: unknown partitioning %d", name, x.Partitioning)
+		p.check(x.Partitioning <= ByFunction, "%s: unknown partitioning %d", name, x.Partitioning)
 		p.check(x.Partitions >= 0 && x.Partitions <= MaxPartitions, "%s: %d partitions: it takes 1 to %d, or 0 to follow the input's size",
 			name, x.Partitions, MaxPartitions)
 		p.check(x.Partitioning != ByNothing || x.Partitions <= 1, "%s: %d partitions, but everything goes into one", name, x.Partitions)

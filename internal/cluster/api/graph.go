@@ -162,7 +162,7 @@ func (c *checker) node(m *Node) plan.Node {
 		}
 	}
 	if x := m.GetExchange(); x != nil {
-		known("partitioning", x.GetPartitioning(), uint32(plan.ByInput))
+		known("partitioning", x.GetPartitioning(), uint32(plan.ByFunction))
 		n.Exchange = &plan.Shuffle{
 			Partitioning: plan.Partitioning(x.GetPartitioning()),
 			Partitions:   c.index("an exchange's partitions", x.GetPartitions(), maxPartitions+1),

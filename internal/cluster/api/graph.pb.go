@@ -4309,6 +4309,8 @@ type LostInput struct {
 	FileBytes     int64                  `protobuf:"varint,3,opt,name=file_bytes,json=fileBytes,proto3" json:"file_bytes,omitempty"`
 	LongRecords   int64                  `protobuf:"varint,4,opt,name=long_records,json=longRecords,proto3" json:"long_records,omitempty"`
 	LongBytes     int64                  `protobuf:"varint,5,opt,name=long_bytes,json=longBytes,proto3" json:"long_bytes,omitempty"`
+	Groups        int64                  `protobuf:"varint,6,opt,name=groups,proto3" json:"groups,omitempty"`
+	GroupRecords  int64                  `protobuf:"varint,7,opt,name=group_records,json=groupRecords,proto3" json:"group_records,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4374,6 +4376,20 @@ func (x *LostInput) GetLongRecords() int64 {
 func (x *LostInput) GetLongBytes() int64 {
 	if x != nil {
 		return x.LongBytes
+	}
+	return 0
+}
+
+func (x *LostInput) GetGroups() int64 {
+	if x != nil {
+		return x.Groups
+	}
+	return 0
+}
+
+func (x *LostInput) GetGroupRecords() int64 {
+	if x != nil {
+		return x.GroupRecords
 	}
 	return 0
 }
@@ -4818,7 +4834,7 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\x05first\x18\x02 \x01(\tR\x05first\x12#\n" +
 	"\x04part\x18\x03 \x01(\v2\x0f.fletch.v1.PartR\x04part\x12!\n" +
 	"\x03ids\x18\x04 \x01(\v2\x0f.fletch.v1.PartR\x03ids\x12(\n" +
-	"\x04lost\x18\x05 \x01(\v2\x14.fletch.v1.LostInputR\x04lost\"\xa1\x01\n" +
+	"\x04lost\x18\x05 \x01(\v2\x14.fletch.v1.LostInputR\x04lost\"\xde\x01\n" +
 	"\tLostInput\x12\x14\n" +
 	"\x05files\x18\x01 \x01(\x03R\x05files\x12\x1d\n" +
 	"\n" +
@@ -4827,7 +4843,9 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"file_bytes\x18\x03 \x01(\x03R\tfileBytes\x12!\n" +
 	"\flong_records\x18\x04 \x01(\x03R\vlongRecords\x12\x1d\n" +
 	"\n" +
-	"long_bytes\x18\x05 \x01(\x03R\tlongBytesB\x1dZ\x1bfletch/internal/cluster/apib\x06proto3"
+	"long_bytes\x18\x05 \x01(\x03R\tlongBytes\x12\x16\n" +
+	"\x06groups\x18\x06 \x01(\x03R\x06groups\x12#\n" +
+	"\rgroup_records\x18\a \x01(\x03R\fgroupRecordsB\x1dZ\x1bfletch/internal/cluster/apib\x06proto3"
 
 var (
 	file_fletch_v1_graph_proto_rawDescOnce sync.Once

@@ -63,7 +63,10 @@ func lostOf(l plan.Lost) *LostInput {
 	if l == (plan.Lost{}) {
 		return nil
 	}
-	return &LostInput{Files: l.Files, FileParts: l.FileParts, FileBytes: l.FileBytes, LongRecords: l.LongRecords, LongBytes: l.LongBytes}
+	return &LostInput{
+		Files: l.Files, FileParts: l.FileParts, FileBytes: l.FileBytes, LongRecords: l.LongRecords, LongBytes: l.LongBytes,
+		Groups: l.Groups, GroupRecords: l.GroupRecords,
+	}
 }
 
 func (c *checker) lost(m *LostInput) plan.Lost {
@@ -71,5 +74,6 @@ func (c *checker) lost(m *LostInput) plan.Lost {
 	return plan.Lost{
 		Files: c.size(what, m.GetFiles()), FileParts: c.size(what, m.GetFileParts()), FileBytes: c.size(what, m.GetFileBytes()),
 		LongRecords: c.size(what, m.GetLongRecords()), LongBytes: c.size(what, m.GetLongBytes()),
+		Groups: c.size(what, m.GetGroups()), GroupRecords: c.size(what, m.GetGroupRecords()),
 	}
 }

@@ -250,7 +250,11 @@ func quarantined(j *report.Job) string {
 	if j.Lost.FileBytes > 0 {
 		lost = []string{fmt.Sprintf("%s (%s lost)", strings.Join(lost, " and "), units.Bytes(j.Lost.FileBytes))}
 	}
-	add(j.FailedRecords-j.Lost.Files-j.Lost.FileParts, "record")
+	if j.Lost.Groups > 0 {
+		groups, values := units.Plural(exact(j.Lost.Groups), "group"), units.Plural(exact(j.Lost.GroupRecords), "value")
+		lost = append(lost, fmt.Sprintf("%s (%s lost)", groups, values))
+	}
+	add(j.FailedRecords-j.Lost.Files-j.Lost.FileParts-j.Lost.Groups, "record")
 	text := "quarantined " + strings.Join(lost, " and ")
 	if j.Lost.LongRecords > 0 {
 		text += fmt.Sprintf(" (%d longer than --max-line, with %s)", j.Lost.LongRecords, units.Bytes(j.Lost.LongBytes))

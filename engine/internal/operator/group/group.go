@@ -22,6 +22,8 @@ type Operator struct {
 	Call Grouper
 	// Ordered makes keys come in increasing order. Otherwise they come in the order of their hashes, which is the same in every run.
 	Ordered bool
+	// Quarantines lets a job leave out the groups on which the function fails.
+	Quarantines bool
 }
 
 // Run groups one partition of each input.
@@ -81,6 +83,9 @@ func (g *Operator) feed(t *exec.Task, lefts, rights *groupStream, normalise bool
 		out.Feed = exec.NewFeed(t, g.Node, "yield", g.Out, to)
 	}
 	call := g.Call(out.Feed)
+	if g.Quarantines && t.MaxFailed > 0 {
+		call = filtered(exec.NewGroupFilter(t, keyer), call)
+	}
 	for !lefts.ended() || !rights.ended() {
 		t.Advance()
 		order := compareStreams(lefts, rights)
@@ -115,4 +120,14 @@ func (g *Operator) feed(t *exec.Task, lefts, rights *groupStream, normalise bool
 	}
 	out.Flush()
 	t.SetKey(nil)
+}
+
+// filtered returns call for the groups that a filter lets pass.
+func filtered(
+	filter *exec.GroupFilter, call func(unsafe.Pointer, Values, Values),
+) func(unsafe.Pointer, Values, Values) {
+	return func(key unsafe.Pointer, left, right Values) {
+		size := func() int64 { return left.drain() + right.drain() }
+		filter.Pass(key, func() { call(key, left, right) }, size)
+	}
 }

@@ -16,6 +16,7 @@ type groupStream struct {
 	cursor groupCursor
 	first  []unsafe.Pointer // the first records of the group; none after the last group
 	number int              // of the group
+	read   int64            // how many of its records the cursor has returned
 	ranged bool             // the group's values have been asked for
 }
 
@@ -29,7 +30,15 @@ func newGroupStream(t *exec.Task, typ *exec.Type, cursor groupCursor) *groupStre
 // next moves to the next group. It skips values of this one that have not been ranged over.
 func (s *groupStream) next() {
 	s.first, s.ranged = s.cursor.nextGroup(), false
+	s.read = int64(len(s.first))
 	s.number++
+}
+
+// more returns the next records of the group; none at its end.
+func (s *groupStream) more() []unsafe.Pointer {
+	recs := s.cursor.more()
+	s.read += int64(len(recs))
+	return recs
 }
 
 func (s *groupStream) ended() bool { return len(s.first) == 0 }
@@ -55,7 +64,7 @@ func Seq[V any](v Values) iter.Seq[V] {
 	}
 	return func(yield func(V) bool) {
 		s := v.stream
-		for recs := v.begin(); len(recs) > 0; recs = s.cursor.more() {
+		for recs := v.begin(); len(recs) > 0; recs = s.more() {
 			for _, rec := range recs {
 				if s.task.Advance(); !yield(*(*V)(unsafe.Add(rec, s.value.Offset))) {
 					return
@@ -88,7 +97,7 @@ func (v Values) begin() []unsafe.Pointer {
 // Each calls f with the values in their order.
 func (v Values) Each(f func(value unsafe.Pointer) bool) {
 	s, recs := v.stream, v.begin()
-	for ; len(recs) > 0; recs = s.cursor.more() {
+	for ; len(recs) > 0; recs = s.more() {
 		for _, rec := range recs {
 			s.task.Advance()
 			if !f(unsafe.Add(rec, s.value.Offset)) {
@@ -97,6 +106,17 @@ func (v Values) Each(f func(value unsafe.Pointer) bool) {
 			v.mustBeCurrent()
 		}
 	}
+}
+
+// drain skips the rest of the values, and returns the number of all.
+func (v Values) drain() int64 {
+	if !v.Exists() {
+		return 0
+	}
+	for len(v.stream.more()) > 0 {
+		v.stream.task.Advance()
+	}
+	return v.stream.read
 }
 
 // compareStreams compares the keys of the groups that two streams are at. A stream without another group comes last.

@@ -85,20 +85,13 @@ func Keep(t *exec.Task, node int, port exec.Port, typ *exec.Type, key exec.SortK
 
 // writeRanges is WriteRanges for partitions that begin with the number lowest.
 func writeRanges(t *exec.Task, node int, port exec.Port, typ *exec.Type, key exec.SortKey, bounds exec.Records, lowest uint32) exec.Stream {
-	out := exec.NewBatcher(t, node, port, typ.Codec())
 	r := newRanges(unsafe.Slice((*Bound)(bounds.First), bounds.Len))
 	place := t.Place(node, t.Origin)
 	var scratch []byte
-	s := exec.Collect(t, node, typ, func(first unsafe.Pointer, n int) { t.AbortOn(out.AddRows(first, n)) }, out.Write)
-	return exec.Stream{Finish: s.Finish, Consume: func(v exec.Vector) bool {
-		for i, row := range v.Rows {
-			t.Advance()
-			t.SetRow(int(row))
-			scratch = append(key(scratch[:0], typ.Values(v.First).At(i)), place...)
-			out.Assign(lowest + r.partition(scratch))
-		}
-		return s.Consume(v)
-	}}
+	return writeEach(t, node, port, typ, func(rec unsafe.Pointer) uint32 {
+		scratch = append(key(scratch[:0], rec), place...)
+		return lowest + r.partition(scratch)
+	})
 }
 
 // ranges finds the partition of a key.

@@ -48,6 +48,23 @@ func (c *Common) Take(n int64) bool {
 	return true
 }
 
+// Must takes n bytes even beyond the limit, for data that can't spill. The shares are refused until they have made room.
+// The owner keeps within MostCommon.
+func (c *Common) Must(n int64) {
+	assert(n)
+	c.pool.mu.Lock()
+	defer c.pool.unlock()
+	c.pool.mu.common += n
+	c.used += n
+}
+
+// MostCommon returns how much common memory an attempt may need without failing. Like Share.Most, it does not fall.
+func (p *Pool) MostCommon() int64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.mu.greatest / commonPart
+}
+
 // Give returns n bytes that were taken.
 func (c *Common) Give(n int64) {
 	assert(n)

@@ -126,9 +126,10 @@ func needsOf(g *plan.Graph, s *plan.Stage) (needs plan.Needs) {
 		if sort := plan.SortAt(g, id); sort != nil { // keeping its input computes the keys
 			n = &g.Nodes[sort.Ranges]
 		}
-		// The writers of an exchange call the job's functions only to fold records or to compute the keys of a sort.
+		// The writers of an exchange call the job's functions only to fold records, or to choose their partitions.
 		x := n.Exchange
-		if x == nil || x.Combine || x.Thin || x.Partitioning == plan.ByRange || id == s.Root {
+		chooses := x != nil && (x.Partitioning == plan.ByRange || x.Partitioning == plan.ByFunction)
+		if x == nil || x.Combine || x.Thin || chooses || id == s.Root {
 			needs = needs.With(n.Needs)
 		}
 	}

@@ -376,7 +376,7 @@ func (e *explainer) moves(n *plan.Node) (notes []string) {
 		notes = append(notes, "combine")
 	}
 	if to := e.readers[n.ID]; len(to) > 0 {
-		how := [...]string{"shuffle by hash", "shuffle by row", "shuffle into one", "shuffle by range", "pass on"}[n.Exchange.Partitioning]
+		how := [...]string{"shuffle by hash", "shuffle by row", "shuffle into one", "shuffle by range", "pass on", "shuffle by function"}[n.Exchange.Partitioning]
 		notes = append(notes, how+" to "+stagesOf(to))
 	}
 	if to := e.wholes[n.ID]; len(to) > 0 {

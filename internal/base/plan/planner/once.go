@@ -50,7 +50,8 @@ func neededSpares(g *plan.Graph, stages []plan.Stage, j *Job) (spares []int) {
 			if !g.HasSpare(id) || isStored(&g.Nodes[g.Nodes[id].Inputs[0]], s, &j.Facts) {
 				continue
 			}
-			if waiting[g.Nodes[id].Sides[0]] && (!isCompared || beforeSeal[id]) {
+			waits := slices.ContainsFunc(g.Nodes[id].Sides, func(side int) bool { return waiting[side] })
+			if waits && (!isCompared || beforeSeal[id]) {
 				spares = append(spares, id-1)
 			}
 		}
@@ -78,7 +79,7 @@ func IsReadAlike(n *plan.Node) bool {
 	if n.Kind != plan.Exchange {
 		return false
 	}
-	passesOn := n.Forwards() || n.Keeps() || n.Exchange.Partitioning == plan.ByRow
+	passesOn := n.Forwards() || n.Keeps() || n.Exchange.Partitioning.IsExplicit()
 	return passesOn || n.Order == plan.MakesOrder
 }
 

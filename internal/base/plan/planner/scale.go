@@ -225,7 +225,7 @@ func (sc *scaler) coalesce(
 func repartitions(g *plan.Graph, stages []plan.Stage, checkpoint int) bool {
 	return slices.ContainsFunc(stages, func(w plan.Stage) bool {
 		x := g.Nodes[w.Root].Exchange
-		return x != nil && x.Partitioning == plan.ByRow && slices.Contains(w.Outputs, checkpoint)
+		return x != nil && x.Partitioning.IsExplicit() && slices.Contains(w.Outputs, checkpoint)
 	})
 }
 

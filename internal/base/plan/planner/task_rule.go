@@ -34,7 +34,7 @@ func (r *Rules) taskRule(g *plan.Graph, s *plan.Stage) plan.TaskRule {
 // groupBytes returns the size up to which neighbouring partitions of a stage share a task. If the stage only writes files and the job wants
 // them to have some size, that is the size of the smallest ones.
 func (r *Rules) groupBytes(g *plan.Graph, s *plan.Stage) int64 {
-	if x := g.Nodes[s.Root].Exchange; x != nil && x.Partitioning == plan.ByRow {
+	if x := g.Nodes[s.Root].Exchange; x != nil && x.Partitioning.IsExplicit() {
 		return 0 // the job asks for this number of tasks, as only the job knows what a record costs
 	}
 	group := r.MaxGroupBytes

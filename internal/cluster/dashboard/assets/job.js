@@ -164,6 +164,7 @@ export class JobView {
       job.cpu_seconds > 0 && ['CPU time', duration(job.cpu_seconds * 1e6), job.seconds > 0 && `${(job.cpu_seconds / job.seconds).toFixed(1)} ${job.parallelism > 0 ? `of ${several(job.parallelism, 'core')}` : 'cores'} on average`],
       job.failed_records > 0 && ['quarantined', several(job.failed_records, 'record'), job.quarantine],
       job.lost?.file_bytes > 0 && ['lost', bytes(job.lost.file_bytes), several(job.lost.files + job.lost.file_parts, 'file')],
+      job.lost?.groups > 0 && ['lost', several(job.lost.group_records, 'value'), `of ${several(job.lost.groups, 'group')}`],
     ];
     return h('dl', { class: 'summary' }, all.filter(Boolean).map(([title, value, more]) => h('div', null, h('dt', null, title), h('dd', null, value, more && h('small', null, ` ${more}`)))));
   }

@@ -3,7 +3,7 @@
 const portionBytes = 1 << 16;
 
 // bookkeeping matches the operators with plan.RoleBookkeeping, since journals have no roles. Stages don't show them.
-const bookkeeping = /^Call(Batch)?\.(count|tally|check)$/;
+const bookkeeping = /^Call(Batch)?\.(count|tally|check)$|\.lookups$/;
 
 export class Journal {
   constructor() {

@@ -31,7 +31,7 @@ func checkBlocks(g *plan.Graph, p *plan.Plan, splits map[int][]plan.Split) error
 	for i := range p.Stages {
 		s := &p.Stages[i]
 		tasks := len(splits[s.Root])
-		if x := g.Nodes[s.Root].Exchange; x != nil && x.Partitioning == plan.ByRow { // of other exchanges, small partitions share tasks
+		if x := g.Nodes[s.Root].Exchange; x != nil && x.Partitioning.IsExplicit() { // of other exchanges, small partitions share tasks
 			tasks = s.Partitions
 		}
 		for k, out := range s.Outputs {

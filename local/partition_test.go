@@ -1,0 +1,71 @@
+package local_test
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"fletch/engine"
+	"fletch/format/textio"
+	"fletch/local"
+)
+
+func decimalText(n int64) string { return fmt.Sprint(n) }
+
+// TestPartitionsAreParts has empty partitions at both ends and in between.
+func TestPartitionsAreParts(t *testing.T) {
+	choose := func(n int64) int { return 1 + 2*int(n%2) }
+	for _, test := range []struct {
+		orders    []engine.Order[int64]
+		even, odd string
+	}{
+		{nil, "0\n2\n4\n", "1\n3\n5\n"},
+		{[]engine.Order[int64]{engine.Desc(func(n int64) int64 { return n / 4 })}, "4\n0\n2\n", "5\n1\n3\n"},
+	} {
+		for _, config := range []local.Config{{}, {Partitions: 2}, {Partitions: 9, Parallelism: 5}} {
+			job, dir := engine.NewJob("parts"), filepath.Join(t.TempDir(), "out")
+			textio.Write(engine.Map(engine.PartitionBy(engine.Range(job, 0, 6), 6, choose, test.orders...), decimalText), dir)
+			if _, err := local.Run(t.Context(), job, config); err != nil {
+				t.Fatal(err)
+			}
+			want := map[string]string{}
+			for i, text := range []string{"", test.even, "", test.odd, "", ""} {
+				want[fmt.Sprintf("part-%05d.txt", i)] = text
+			}
+			if got := parts(files(t, dir)); !maps.Equal(got, want) {
+				t.Errorf("with %+v, the parts are %q", config, got)
+			}
+		}
+	}
+}
+
+func TestPartitionOutOfRange(t *testing.T) {
+	lines := func() engine.Dataset[string] {
+		numbers := engine.Range(engine.NewJob("range"), -1, 4)
+		return engine.Map(engine.PartitionBy(numbers, 3, func(n int64) int { return int(n) }), decimalText)
+	}
+	const want = "(-1): the function chooses partition -1, but must return a number from 0 to 2"
+	if _, _, _, err := writeLines(t, lines(), local.Config{}); err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("the error is %v", err)
+	}
+	got, failed, _, err := writeLines(t, lines(), local.Config{MaxFailedRecords: 2})
+	if err != nil || strings.Join(got, "") != "0\n1\n2\n" || strings.Count(failed, "\n") != 2 {
+		t.Errorf("got %q, and the quarantine %s: %v", got, failed, err)
+	}
+}
+
+func TestPartitionMistakes(t *testing.T) {
+	first := func(int64) int { return 0 }
+	for want, build := range map[string]func(numbers) numbers{
+		"is below 1":          func(in numbers) numbers { return engine.PartitionBy(in, 0, first) },
+		"the function is nil": func(in numbers) numbers { return engine.PartitionBy(in, 1, nil) },
+		"use Asc or Desc":     func(in numbers) numbers { return engine.PartitionBy(in, 1, first, engine.Order[int64]{}) },
+	} {
+		_, err := local.Collect(t.Context(), build(engine.Range(engine.NewJob("wrong"), 0, 1)))
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("the error is %v, want %q", err, want)
+		}
+	}
+}
