@@ -15,7 +15,7 @@ import (
 )
 
 var (
-	randomJobs = flag.Int("jobs", 6, "how many jobs lose a worker in TestRandomJobs; a sixth as many have a slow task")
+	randomJobs = flag.Int("jobs", len(randomjob.GatedSteps()), "how many jobs lose a worker in TestRandomJobs; a sixth as many have a slow task")
 	habitList  = flag.String("habits", randomjob.AllHabits, "what the functions of TestRandomJobs do")
 )
 

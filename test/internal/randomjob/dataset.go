@@ -16,6 +16,8 @@ type dataset interface {
 	Repartition(n int) dataset
 	Checkpoint(name string) dataset
 	Iterate(rounds int, body func(dataset) dataset) dataset
+	Repeat(rounds int, body func(dataset) dataset) dataset
+	PartitionBy(choose func(record) int, rank rankFunc) dataset
 
 	// Sample keeps about half of the records.
 	Sample() dataset
@@ -29,6 +31,13 @@ type dataset interface {
 	GroupSorted(by keyFunc, rank rankFunc, f groupFunc) dataset
 	// CoGroup gives f the values of this dataset, and then those of the other.
 	CoGroup(other dataset, by keyFunc, f groupFunc) dataset
+	ProcessGroups(by keyFunc, f groupFunc) dataset
+	ProcessGroups2(by keyFunc, rank rankFunc, f splitFunc) (dataset, dataset)
+	ProcessCoGroups(other dataset, by keyFunc, f groupFunc) dataset
+	// Collect passes the collection of each Draw to f.
+	Collect(f func(c collection, emit func(record))) dataset
+	// Lookup calls f for each record twice, in a mapper and in a reducer. It can get the records of small by their Draw.
+	Lookup(small dataset, by keyFunc, f lookupFunc) (mapped, reduced dataset)
 	Reduce(by keyFunc, merge pairFunc) dataset
 	// Summarize has three columns for each Group: two folds with merge, and the record with the greatest ID.
 	Summarize(merge pairFunc, result func(summary) record) dataset
@@ -51,13 +60,15 @@ type dataset interface {
 }
 
 type (
-	emitFunc  = func(r record, emit func(record))
-	groupFunc = func(k key, values iter.Seq[record], emit func(record))
-	keyFunc   = func(record) key
-	rankFunc  = func(record) int64
-	pairFunc  = func(a, b record) record
-	testFunc  = func(left, right record) bool
-	fieldFunc = func(*record) *int64
+	emitFunc   = func(r record, emit func(record))
+	groupFunc  = func(k key, values iter.Seq[record], emit func(record))
+	splitFunc  = func(k key, values iter.Seq[record], first, second func(record))
+	lookupFunc = func(r record, get func(draw int64) (record, bool)) record
+	keyFunc    = func(record) key
+	rankFunc   = func(record) int64
+	pairFunc   = func(a, b record) record
+	testFunc   = func(left, right record) bool
+	fieldFunc  = func(*record) *int64
 )
 
 // joinForm is one of the engine's ways to write an inner join.
@@ -72,6 +83,14 @@ const (
 type summary struct {
 	Group               int64
 	First, Second, Last record
+}
+
+// collection has the records with one Draw, their different IDs in order, and the exclusive or of these.
+type collection struct {
+	Draw   int64
+	List   []record
+	IDs    []int64
+	Folded int64
 }
 
 // partitions is the argument of Repartition.

@@ -28,6 +28,17 @@ func emitted(f func(emit func(record))) iter.Seq[record] {
 	}
 }
 
+func concat(left, right iter.Seq[record]) iter.Seq[record] {
+	return emitted(func(emit func(record)) {
+		for r := range left {
+			emit(r)
+		}
+		for r := range right {
+			emit(r)
+		}
+	})
+}
+
 func reducer(f groupFunc) func(key, iter.Seq[record]) iter.Seq[record] {
 	return func(k key, values iter.Seq[record]) iter.Seq[record] {
 		return emitted(func(emit func(record)) { f(k, values, emit) })
@@ -91,6 +102,15 @@ func (d declared) Iterate(rounds int, body func(dataset) dataset) dataset {
 	return d.with(last)
 }
 
+func (d declared) Repeat(rounds int, body func(dataset) dataset) dataset {
+	round := func(state engine.Dataset[record]) engine.Dataset[record] { return recordsOf(body(d.with(state))) }
+	return d.with(engine.Repeat(d.records, rounds, round))
+}
+
+func (d declared) PartitionBy(choose func(record) int, rank rankFunc) dataset {
+	return d.with(engine.PartitionBy(d.records, partitions, choose, engine.Asc(rank)))
+}
+
 func (d declared) Sample() dataset { return d.with(engine.Sample(d.records, 0.5, 1)) }
 
 func (d declared) Enumerate() dataset {
@@ -121,17 +141,62 @@ func (d declared) GroupSorted(by keyFunc, rank rankFunc, f groupFunc) dataset {
 }
 
 func (d declared) CoGroup(other dataset, by keyFunc, f groupFunc) dataset {
-	both := func(k key, left, right iter.Seq[record]) iter.Seq[record] {
-		return reducer(f)(k, emitted(func(emit func(record)) {
-			for r := range left {
-				emit(r)
-			}
-			for r := range right {
-				emit(r)
-			}
-		}))
-	}
+	both := func(k key, left, right iter.Seq[record]) iter.Seq[record] { return reducer(f)(k, concat(left, right)) }
 	return d.with(engine.CoGroup(engine.KeyBy(d.records, by), engine.KeyBy(recordsOf(other), by), both))
+}
+
+func (d declared) ProcessGroups(by keyFunc, f groupFunc) dataset {
+	reduce := func(_ *engine.Task, k key, values iter.Seq[record], emit func(record)) error {
+		f(k, values, emit)
+		return nil
+	}
+	return d.with(engine.ProcessGroups(engine.KeyBy(d.records, by), reduce))
+}
+
+func (d declared) ProcessGroups2(by keyFunc, rank rankFunc, f splitFunc) (dataset, dataset) {
+	reduce := func(_ *engine.Task, k key, values iter.Seq[record], first, second func(record)) error {
+		f(k, values, first, second)
+		return nil
+	}
+	a, b := engine.ProcessGroups2(engine.KeyBy(d.records, by), reduce, engine.Asc(rank))
+	return d.with(a), d.with(b)
+}
+
+func (d declared) ProcessCoGroups(other dataset, by keyFunc, f groupFunc) dataset {
+	reduce := func(_ *engine.Task, k key, left, right iter.Seq[record], emit func(record)) error {
+		f(k, concat(left, right), emit)
+		return nil
+	}
+	return d.with(engine.ProcessCoGroups(engine.KeyBy(d.records, by), engine.KeyBy(recordsOf(other), by), reduce))
+}
+
+func (d declared) Collect(f func(collection, func(record))) dataset {
+	xor := func(a, b int64) int64 { return a ^ b }
+	collections := engine.Summarize(d.records, func(r *record, c *collection) agg.Columns {
+		return agg.Columns{
+			agg.Key(&c.Draw, &r.Draw), agg.List(&c.List, r), agg.Set(&c.IDs, &r.ID), agg.FoldFunc(&c.Folded, &r.ID, xor, xor),
+		}
+	})
+	return d.with(engine.FlatMap(collections, func(c collection) iter.Seq[record] {
+		return emitted(func(emit func(record)) { f(c, emit) })
+	}))
+}
+
+func (d declared) Lookup(small dataset, by keyFunc, f lookupFunc) (mapped, reduced dataset) {
+	table := engine.NewLookup(engine.KeyBy(recordsOf(small), func(r record) int64 { return r.Draw }))
+	mapper := func(t *engine.Task, r record, emit func(record)) error {
+		emit(f(r, func(draw int64) (record, bool) { return table.Get(t, draw) }))
+		return nil
+	}
+	reduce := func(t *engine.Task, _ key, values iter.Seq[record], emit func(record)) error {
+		for r := range values {
+			if err := mapper(t, r, emit); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	return d.with(engine.Process(d.records, mapper)), d.with(engine.ProcessGroups(engine.KeyBy(d.records, by), reduce))
 }
 
 func (d declared) Reduce(by keyFunc, merge pairFunc) dataset {

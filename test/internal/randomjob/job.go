@@ -2,7 +2,7 @@
 // are those of a sequential execution. Its own tests run the jobs in one process, and test/cluster runs them on a
 // cluster that loses workers.
 //
-// A job is a chain of steps (steps.go, steps_random.go). Each is written once, for the interface dataset, which has two
+// A job is a chain of steps (the files steps*.go). Each is written once, for the interface dataset, which has two
 // implementations: declared builds the engine's job, and sequential is the model. No step's result depends on an order
 // that the engine leaves open, so outputs are compared as sorted lines.
 //

@@ -72,6 +72,7 @@ func TestRandomJobs(t *testing.T) {
 func TestRandomJobsInLittleMemory(t *testing.T) {
 	holding := []string{ // the steps whose operators hold the most
 		"SortBy", "JoinOn", "GroupSorted", "SaltedReduce", "CoGroup", "Summarize", "JoinAll", "RandomIDs",
+		"RandomReducers", "RandomLookup", "RandomPartitions", "RandomCollect",
 	}
 	eachJob(t, *jobs/5, holding, func(t *testing.T, job randomjob.Job) {
 		job.Rows = 10_000

@@ -81,6 +81,12 @@ func (s sequential) Iterate(rounds int, body func(dataset) dataset) dataset {
 	return state
 }
 
+func (s sequential) Repeat(rounds int, body func(dataset) dataset) dataset {
+	return s.Iterate(rounds, body)
+}
+
+func (s sequential) PartitionBy(func(record) int, rankFunc) dataset { return s }
+
 // Sample chooses other records than the engine. No step's result depends on the choice.
 func (s sequential) Sample() dataset { return s.with(s.records[:len(s.records)/2]) }
 
@@ -151,6 +157,48 @@ func (s sequential) GroupSorted(by keyFunc, rank rankFunc, f groupFunc) dataset 
 
 func (s sequential) CoGroup(other dataset, by keyFunc, f groupFunc) dataset {
 	return s.Union(other).GroupByKey(by, f)
+}
+
+func (s sequential) ProcessGroups(by keyFunc, f groupFunc) dataset { return s.GroupByKey(by, f) }
+
+func (s sequential) ProcessGroups2(by keyFunc, rank rankFunc, f splitFunc) (dataset, dataset) {
+	var first dataset
+	second := s.collect(func(second func(record)) {
+		first = s.GroupSorted(by, rank, func(k key, values iter.Seq[record], first func(record)) {
+			f(k, values, first, second)
+		})
+	})
+	return first, second
+}
+
+func (s sequential) ProcessCoGroups(other dataset, by keyFunc, f groupFunc) dataset {
+	return s.CoGroup(other, by, f)
+}
+
+func (s sequential) Collect(f func(collection, func(record))) dataset {
+	byDraw := func(r record) key { return key{Path: []int64{r.Draw}} }
+	return s.GroupByKey(byDraw, func(k key, values iter.Seq[record], emit func(record)) {
+		c := collection{Draw: k.Path[0], List: slices.Collect(values)}
+		for _, r := range c.List {
+			c.IDs = append(c.IDs, r.ID)
+			c.Folded ^= r.ID
+		}
+		slices.Sort(c.IDs)
+		f(c, emit)
+	})
+}
+
+func (s sequential) Lookup(small dataset, _ keyFunc, f lookupFunc) (mapped, reduced dataset) {
+	table := map[int64]record{}
+	for _, r := range small.(sequential).records {
+		table[r.Draw] = r
+	}
+	get := func(draw int64) (record, bool) {
+		r, ok := table[draw]
+		return r.clone(), ok
+	}
+	mapped = s.Map(func(r record) record { return f(r, get) })
+	return mapped, mapped
 }
 
 func fold(values []record, merge pairFunc) record {

@@ -1,9 +1,6 @@
 package randomjob
 
-import (
-	"iter"
-	"slices"
-)
+import "slices"
 
 // The steps in this file draw random numbers or range over maps. They test that all readers of a dataset see one
 // execution of its functions. The first two have a witness. The results of the others don't depend on the draws.
@@ -31,13 +28,7 @@ func mapOrder(f functions, in dataset) dataset {
 }
 
 func randomKey(f functions, in dataset) dataset {
-	shard := func(r record) key { return key{Path: []int64{f.draw(r) % f.groups()}} }
-	return f.atGate(in.GroupByKey(shard, func(_ key, values iter.Seq[record], emit func(record)) {
-		emit = f.emitter(emit)
-		for r := range values {
-			emit(f.change(r))
-		}
-	}))
+	return f.atGate(in.GroupByKey(f.shard, f.changeEach))
 }
 
 func randomSort(f functions, in dataset) dataset {
