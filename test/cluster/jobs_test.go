@@ -16,6 +16,7 @@ var packages = map[string]string{
 	"enrich":        "../../examples/enrich",
 	"calls":         "testdata/jobs/calls",
 	"invertedindex": "../../examples/invertedindex",
+	"weather":       "../../examples/weather",
 	"join":          "../../examples/join",
 	"pagerank":      "../../examples/pagerank",
 	"streaming":     "../../examples/pipe",

@@ -97,6 +97,7 @@ func TestExamples(t *testing.T) {
 	for name, args := range map[string][]string{
 		"invertedindex": {"--input", example(t, "invertedindex/texts"), "--paths"},
 		"join":          {"--customers", example(t, "join/data/customers.csv"), "--orders", example(t, "join/data/orders.csv")},
+		"weather":       {"--readings", example(t, "weather/data/readings.csv"), "--stations", example(t, "weather/data/stations.csv")},
 		"pagerank":      {"--input", example(t, "pagerank/links"), "--iterations", "3"},
 	} {
 		t.Run(name, func(t *testing.T) {
