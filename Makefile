@@ -112,7 +112,7 @@ CORE = ./shuffle/... ./master/state ./master/schedule ./internal/base/plan/plann
 	$(addprefix ./internal/base/data/,batch decimal frame gather budget mergesort) \
 	./engine/coro ./engine/exec ./engine/internal/hashtable ./engine/internal/operator/... ./engine ./engine/agg \
 	./format/textio ./format/csvio ./format/parquetio ./format/internal/lines ./format/internal/parquet \
-	./master/lead ./test/sim ./internal/base/sys/vfs/... ./test/runsim/... ./test/smoke
+	./examples/anagrams ./master/lead ./test/sim ./internal/base/sys/vfs/... ./test/runsim/... ./test/smoke
 
 LONG = "$$(sed -n 's/^Test.*/^&$$/p' test/long.txt | paste -sd'|')"
 

@@ -49,7 +49,7 @@ type Worker struct {
 	// Confined says that the code of jobs can't reach what belongs to the worker or to other jobs. Otherwise Unconfined says why.
 	Confined   bool   `json:"confined"`
 	Unconfined string `json:"unconfined,omitempty"`
-	// Landlock is the version of Landlock if that confines jobs. It is zero for namespaces, which hide more: see docs/reference/security.md.
+	// Landlock is the version of Landlock if that confines jobs. It is zero for namespaces, which hide more: see docs/guide/security.md.
 	Landlock int  `json:"landlock,omitempty"`
 	Limited  bool `json:"limited"` // the kernel limits the memory of jobs
 	// ResidentBytes is the memory that the worker and its jobs use now. DiskBytes is the size of the file system for intermediate data, of which

@@ -12,7 +12,8 @@ import (
 )
 
 // Broadcast calls f with each record of in and with all records of small, in the order of small's parts. It returns everything that f
-// yields. It is for lookup tables: every task keeps all of small in memory, so in is not shuffled. All calls in a task get the same slice.
+// yields. Every task keeps all of small in memory, so in is not shuffled. To find records by key, use [NewLookup].
+// All calls in a task get the same slice.
 // The job fails if f changes it. f may keep and yield its records. Small may be computed from in.
 func Broadcast[T, B, U any](in Dataset[T], small Dataset[B], f func(rec T, small []B) iter.Seq[U]) Dataset[U] {
 	expander := func(all func() exec.Records) exec.Expander {

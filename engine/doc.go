@@ -1,6 +1,6 @@
 // Package engine provides the typed datasets and operators from which a job is built.
 //
-// Most jobs need only these 17 operators:
+// Most jobs need only these 18 operators:
 //
 //   - [Map] turns each record into another.
 //   - [Filter] keeps the records that pass a test.
@@ -14,7 +14,8 @@
 //   - [Distinct] removes duplicates.
 //   - [KeyBy] gives each record a key to group by.
 //   - [Reduce] combines each key's values into one, with a function of two values.
-//   - [GroupSorted] passes each key's records to a function in order, for ranks, running totals and sessions.
+//   - [ProcessGroups] passes each key's values, optionally sorted, to a reducer: see docs/guide/mapreduce.md.
+//   - [NewLookup] makes a table in which the functions of Process and ProcessGroups find values by key.
 //   - [SortBy] sorts all records.
 //   - [TopN] returns the first n records in a given order.
 //   - [Union] merges datasets of the same type.
@@ -54,9 +55,10 @@
 //
 // # Order
 //
-// With deterministic functions, the same input gives the same bytes, whatever the number of cores and the memory. There are four exceptions: the last
-// digits of sums and statistics of floats, the order of a join's records, the order of a Union of a Pipe's output with its input, and
-// whether a bad row fails the job if a join or a TopN drops it. See docs/reference/execution.md#determinism.
+// With deterministic functions, the same input gives the same bytes, whatever the number of cores and the memory. There are five exceptions: the last
+// digits of sums and statistics of floats, those of your own float arithmetic on another architecture, the order of a join's records, the
+// order of a Union of a Pipe's output with its input, and whether a bad row fails the job if a join or a TopN drops it. See
+// docs/reference/execution.md#determinism.
 //
 // Keys leave a keyed operator in increasing order within each partition. The keys may come in another order in two cases: with the option
 // Unordered, or if the order can't affect the operators downstream, such as a Map and then a Count. SortBy orders all records, partition
@@ -66,8 +68,8 @@
 // # Memory
 //
 // Records stream. Operators that have to keep records spill what does not fit in memory: groups, accumulators, sorted records and the
-// inputs of a join may all be larger than memory. A single record, a single accumulator and the small dataset of Broadcast have to fit. The
-// engine does not count what functions keep. A string in a record is a view of its whole batch, so a function that keeps a few strings of
+// inputs of a join may all be larger than memory. A single record, a single accumulator, a Lookup and the small dataset of Broadcast have to fit.
+// The engine does not count what functions keep. A string in a record is a view of its whole batch, so a function that keeps a few strings of
 // many batches, outside of its results and accumulators, should copy them with strings.Clone.
 //
 // # Mistakes

@@ -15,27 +15,27 @@ import (
 
 // docs/guide/mapreduce.md quotes this file.
 
-type visit struct {
+type click struct {
 	Page          string
 	Second, Bytes int64
 }
 
-// parseVisit reads a line such as "ann /books 17 5120".
-func parseVisit(t *engine.Task, line string, emit func(engine.KV[string, visit])) error {
+// parseClick reads a line such as "ann /books 17 5120".
+func parseClick(t *engine.Task, line string, emit func(engine.KV[string, click])) error {
 	var user string
-	var v visit
-	if _, err := fmt.Sscan(line, &user, &v.Page, &v.Second, &v.Bytes); err != nil {
+	var c click
+	if _, err := fmt.Sscan(line, &user, &c.Page, &c.Second, &c.Bytes); err != nil {
 		return err
 	}
-	emit(engine.Pair(user, v))
+	emit(engine.Pair(user, c))
 	return nil
 }
 
 // clickPath emits the pages that a user has visited.
-func clickPath(t *engine.Task, user string, visits iter.Seq[visit], emit func(string)) error {
+func clickPath(t *engine.Task, user string, clicks iter.Seq[click], emit func(string)) error {
 	var pages []string
-	for v := range visits {
-		pages = append(pages, v.Page)
+	for c := range clicks {
+		pages = append(pages, c.Page)
 	}
 	t.Add("users", 1)
 	emit(user + ": " + strings.Join(pages, " "))
@@ -44,7 +44,7 @@ func clickPath(t *engine.Task, user string, visits iter.Seq[visit], emit func(st
 
 func logLines() engine.Dataset[string] {
 	lines := []string{"ann /books 17 5120", "bob /home 3 300", "ann /home 5 300", "ann /books 20 80"}
-	return engine.FromSlice(engine.NewJob("visits"), lines)
+	return engine.FromSlice(engine.NewJob("clicks"), lines)
 }
 
 func printLines[T any](in engine.Dataset[T]) {
@@ -60,8 +60,8 @@ func printLines[T any](in engine.Dataset[T]) {
 func ExampleProcessGroups() {
 	lines := logLines()
 
-	visits := engine.Process(lines, parseVisit)
-	paths := engine.ProcessGroups(visits, clickPath, engine.Asc(func(v visit) int64 { return v.Second }))
+	clicks := engine.Process(lines, parseClick)
+	paths := engine.ProcessGroups(clicks, clickPath, engine.Asc(func(c click) int64 { return c.Second }))
 	printLines(paths)
 	// Output:
 	// ann: /home /books /books
@@ -69,12 +69,12 @@ func ExampleProcessGroups() {
 }
 
 func ExampleProcessGroups2() {
-	visits := engine.Process(logLines(), parseVisit)
+	clicks := engine.Process(logLines(), parseClick)
 
-	regulars, others := engine.ProcessGroups2(visits,
-		func(t *engine.Task, user string, visits iter.Seq[visit], regular, other func(string)) error {
+	regulars, others := engine.ProcessGroups2(clicks,
+		func(t *engine.Task, user string, clicks iter.Seq[click], regular, other func(string)) error {
 			n := 0
-			for range visits {
+			for range clicks {
 				n++
 			}
 			if n > 1 {
@@ -92,13 +92,13 @@ func ExampleProcessGroups2() {
 }
 
 func ExampleProcessCoGroups() {
-	visits := engine.Process(logLines(), parseVisit)
-	orders := engine.FromSlice(visits.Job(), []engine.KV[string, int]{engine.Pair("bob", 2), engine.Pair("eve", 1)})
+	clicks := engine.Process(logLines(), parseClick)
+	orders := engine.FromSlice(clicks.Job(), []engine.KV[string, int]{engine.Pair("bob", 2), engine.Pair("eve", 1)})
 
-	printLines(engine.ProcessCoGroups(visits, orders,
-		func(t *engine.Task, user string, visits iter.Seq[visit], orders iter.Seq[int], emit func(string)) error {
-			for v := range visits {
-				user += " " + v.Page
+	printLines(engine.ProcessCoGroups(clicks, orders,
+		func(t *engine.Task, user string, clicks iter.Seq[click], orders iter.Seq[int], emit func(string)) error {
+			for c := range clicks {
+				user += " " + c.Page
 			}
 			for items := range orders {
 				user += " " + strconv.Itoa(items)
@@ -114,12 +114,12 @@ func ExampleProcessCoGroups() {
 
 func ExampleNewLookup() {
 	type account struct{ ID, Country string }
-	visits := engine.Process(logLines(), parseVisit)
-	accounts := engine.FromSlice(visits.Job(), []account{{"ann", "DE"}})
+	clicks := engine.Process(logLines(), parseClick)
+	accounts := engine.FromSlice(clicks.Job(), []account{{"ann", "DE"}})
 
 	byID := engine.NewLookup(engine.KeyBy(accounts, func(a account) string { return a.ID }))
-	countries := engine.Process(visits, func(t *engine.Task, v engine.KV[string, visit], emit func(string)) error {
-		if a, ok := byID.Get(t, v.Key); ok {
+	countries := engine.Process(clicks, func(t *engine.Task, c engine.KV[string, click], emit func(string)) error {
+		if a, ok := byID.Get(t, c.Key); ok {
 			emit(a.Country)
 		}
 		return nil
@@ -129,10 +129,10 @@ func ExampleNewLookup() {
 }
 
 func ExamplePartitionBy() {
-	visits := engine.Process(logLines(), parseVisit)
+	clicks := engine.Process(logLines(), parseClick)
 
-	hour := func(v visit) int { return int(v.Second / 3600 % 24) }
-	byHour := engine.PartitionBy(engine.Values(visits), 24, hour, engine.Asc(func(v visit) int64 { return v.Second }))
+	hour := func(c click) int { return int(c.Second / 3600 % 24) }
+	byHour := engine.PartitionBy(engine.Values(clicks), 24, hour, engine.Asc(func(c click) int64 { return c.Second }))
 	printLines(byHour)
 	// Output:
 	// {/home 3 300}
@@ -142,7 +142,7 @@ func ExamplePartitionBy() {
 }
 
 func ExampleSummarize_collections() {
-	visits := engine.Process(logLines(), parseVisit)
+	clicks := engine.Process(logLines(), parseClick)
 
 	type profile struct {
 		User    string
@@ -150,11 +150,11 @@ func ExampleSummarize_collections() {
 		Largest int64
 	}
 	larger := func(a, b int64) int64 { return max(a, b) }
-	profiles := engine.Summarize(visits, func(v *engine.KV[string, visit], p *profile) agg.Columns {
+	profiles := engine.Summarize(clicks, func(c *engine.KV[string, click], p *profile) agg.Columns {
 		return agg.Columns{
-			agg.Key(&p.User, &v.Key),
-			agg.Set(&p.Pages, &v.Value.Page),
-			agg.FoldFunc(&p.Largest, &v.Value.Bytes, larger, larger),
+			agg.Key(&p.User, &c.Key),
+			agg.Set(&p.Pages, &c.Value.Page),
+			agg.FoldFunc(&p.Largest, &c.Value.Bytes, larger, larger),
 		}
 	})
 	printLines(profiles)

@@ -240,5 +240,6 @@ func describe(s *arrow.Schema) string {
 }
 
 // Helper marks the function that calls it as a helper, as testing.T.Helper does. Errors, plans and profiles then name the operators that
-// the function adds by the file and line of its caller. Call it first in the function, and not under a condition.
+// the function adds by the file and line of its caller. Call it first in the function, and not under a condition. Helpers
+// can nest, and a function literal needs its own call.
 func Helper() { callsite.MarkHelper() }

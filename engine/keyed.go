@@ -78,7 +78,7 @@ func GroupByKey[K, V, U any](in Dataset[KV[K, V]], f func(K, iter.Seq[V]) iter.S
 
 // GroupSorted is GroupByKey with each key's values in the given order: GroupSorted(clicks, sessions, Asc(click.time)). Equal values keep the
 // order of the input. The values are sorted on disk if necessary, and stream, so a group may be larger than the memory. Use it for ranks,
-// running totals, differences from the previous value, and sessions.
+// running totals, differences from the previous value, and sessions. For the first few values of each key, agg.Top is faster.
 func GroupSorted[K, V, U any](in Dataset[KV[K, V]], f func(K, iter.Seq[V]) iter.Seq[U], orders ...Order[V]) Dataset[U] {
 	by := criteriaOf(orders)
 	wrong := cmp.Or(given(f != nil), by.check())

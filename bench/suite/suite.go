@@ -29,7 +29,7 @@ const (
 	deltaRS    = "delta-rs"
 	gnuSort    = "sort"
 	fletch     = "fletch"
-	// withWords is the word count of the README, which splits lines with engine.Words.
+	// withWords is examples/wordcount, which splits lines with engine.Words.
 	withWords = fletch + ", engine.Words"
 )
 
@@ -71,7 +71,7 @@ func inTurn(ctx context.Context, c Config, all ...measurement) (rows []report.Ro
 	return rows, nil
 }
 
-// headline measures what the README shows. The join from Parquet is the worst of the ten, compared with the fastest peer.
+// headline measures the first table of docs/benchmarks.md. The join from Parquet is the worst of the ten, compared with the fastest peer.
 func headline(ctx context.Context, c Config) ([]report.Row, error) {
 	return inTurn(ctx, c, headlineSuites, wordCount, sortInMemory, fromParquet.joinNumber(5))
 }
@@ -84,7 +84,7 @@ func headlineSuites(ctx context.Context, c Config) ([]report.Row, error) {
 }
 
 var benchmarks = map[string]benchmark{
-	"headline":         {"the rows of the README: ETL jobs, five suites of queries, TPC-H from a store, a word count, a sort and a join; slow", headline},
+	"headline":         {"the main comparisons: ETL jobs, five suites of queries, TPC-H from a store, a word count, a sort and a join; slow", headline},
 	"wordcount":        {"word count of Zipf text", wordCount},
 	"terasort":         {"2 GB of lines sorted by 10-byte keys in little memory, against GNU sort, which compares whole lines", teraSort},
 	"sort":             {"1 GB sorted by whole lines in plenty of memory, against GNU sort, DuckDB, Polars and DataFusion", sortInMemory},

@@ -32,7 +32,7 @@ type metric struct {
 var exporters = map[string]string{"master": "master", "worker": "worker"}
 
 func writeMetrics(t *testing.T, page *strings.Builder) {
-	page.WriteString("\n## Metrics\n\nMasters and workers serve these at `/metrics`, [with a token or on a separate address](security.md#metrics),\nalong with the standard `go_*`, `process_*` and `promhttp_*` " +
+	page.WriteString("\n## Metrics\n\nMasters and workers serve these at `/metrics`, [with a token or on a separate address](../guide/security.md#metrics),\nalong with the standard `go_*`, `process_*` and `promhttp_*` " +
 		"metrics. A metric with labels may\nbe absent until it has a value. [Operate](../guide/operate.md#monitor-it) explains how to collect them.\n\n")
 	writeHeader(page, "name", "type", "labels", "process", "meaning")
 	for _, m := range declaredMetrics(t) {

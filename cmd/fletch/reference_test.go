@@ -62,7 +62,7 @@ This page lists every flag, environment variable, configuration key and Promethe
 A flag overrides its variable, and a variable overrides the configuration file. The file is TOML or YAML, depending on its suffix. The key
 ` + "`worker.memory` is `memory` in the section `[worker]`. Sizes are written like `512MiB` or `2GB`, and durations like `500ms`, `10s` or `2h`." + `
 Lists are separated by commas; in the file they may also be arrays. If ` + "`$XDG_STATE_HOME` is unset, it is `~/.local/state`." + `
-[Records that fail](jobs.md#records-that-fail) explains the quarantine.
+[Records that fail](../guide/jobs.md#records-that-fail) explains the quarantine.
 `
 
 // sectionTitles has the heading for each section of the configuration file.
@@ -162,8 +162,8 @@ func writeSettings(t *testing.T, page *strings.Builder, a *cli.App) {
 			t.Errorf("%s has no flag: describe it in flaglessVariables", name)
 		}
 	}
-	page.WriteString("\nFletch also reads the standard variables of [object stores](stores.md#credentials), " +
-		"[proxies](inputs.md#files-on-web-servers) and\n[OpenTelemetry](dashboard.md#opentelemetry-traces).\n")
+	page.WriteString("\nFletch also reads the standard variables of [object stores](../guide/stores.md#credentials), " +
+		"[proxies](../guide/inputs.md#files-on-web-servers) and\n[OpenTelemetry](../guide/dashboard.md#opentelemetry-traces).\n")
 }
 
 func writeRun(page *strings.Builder, run *cli.Command) {

@@ -100,7 +100,7 @@ func CountDistinct[V any](into *int64, of *V) Column {
 }
 
 // Sum is the sum of the values. It fails the job if V overflows, even in a partial sum. Values of float32 are added as
-// float64, and only the result is rounded.
+// float64, and only the result is rounded. If int64 overflows, use engine.Decimal[engine.Places0].
 func Sum[V Number](into, of *V) Column { return sum(field.To(into), field.To(of)) }
 
 func sum(into, of field.Pointer) Column {

@@ -92,17 +92,11 @@ func Example_reduceByKey() {
 	// zoe  []
 }
 
-type list struct{}
-
-func (list) Add(acc *[]string, s string)         { *acc = append(*acc, s) }
-func (list) Merge(acc *[]string, other []string) { *acc = append(*acc, other...) }
-func (list) Finish(acc []string) []string        { return acc }
-
 func Example_collectList() {
 	_, customers := tables()
 
 	show(engine.Summarize(customers, func(c *customer, r *engine.KV[string, []string]) agg.Columns {
-		return agg.Columns{agg.Key(&r.Key, &c.Country), agg.Fold(&r.Value, &c.Name, list{})}
+		return agg.Columns{agg.Key(&r.Key, &c.Country), agg.List(&r.Value, &c.Name)}
 	}))
 	// Unordered output:
 	// DE  [ann eve]

@@ -96,7 +96,7 @@ func By(columns ...string) Option {
 // FileSize sets the size of the files in bytes, after compression: FileSize(128<<20) for 128 MiB. The size is estimated, and usually met
 // within a tenth. The last file has the rest, and records are never split. With By, this holds for each directory.
 //
-// Like FileRows and Files, it keeps the order of the records, and stores them in temporary space first: see docs/reference/outputs.md.
+// Like FileRows and Files, it keeps the order of the records, and stores them in temporary space first: see docs/guide/outputs.md.
 // For a table it does neither: each task ends its own files at that size, so its last one is smaller.
 func FileSize(bytes int64) Option {
 	return func(o *options) {

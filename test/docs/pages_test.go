@@ -54,9 +54,6 @@ func links(page, text string) (targets []target) {
 	return targets
 }
 
-// guides are the pages for learning and the how-to pages.
-var guides = []string{"docs/tutorial.md", "docs/cookbook.md", "docs/guide/*.md"}
-
 // countWords counts the words of the files that match Git pathspecs.
 func countWords(t *testing.T, pathspecs ...string) (words int) {
 	t.Helper()
@@ -66,10 +63,22 @@ func countWords(t *testing.T, pathspecs ...string) (words int) {
 	return words
 }
 
-func TestGuidesAreShort(t *testing.T) {
-	const limit = 25_000
-	if words := countWords(t, guides...); words > limit {
-		t.Errorf("the guides have %d words, more than %d: move corner cases to docs/reference or to doc comments", words, limit)
+// TestManualIsShort counts what users read, without the tables that are generated or checked against the code.
+func TestManualIsShort(t *testing.T) {
+	const limit = 45_000
+	words := countWords(t, "README.md", "docs/README.md", "docs/tutorial.md", "docs/cookbook.md", "docs/guide", "docs/reference",
+		":!docs/reference/settings.md", ":!docs/reference/json-output.md")
+	if words > limit {
+		t.Errorf("the manual has %d words, more than %d: move options and corner cases to doc comments", words, limit)
+	}
+}
+
+func TestTopicsHaveOnePage(t *testing.T) {
+	guides := files(t, "docs/guide")
+	for page := range files(t, "docs/reference") {
+		if guide := "docs/guide/" + path.Base(page); guides[guide] != "" {
+			t.Errorf("merge %s into %s", page, guide)
+		}
 	}
 }
 
@@ -81,8 +90,8 @@ func TestFormatsAreShort(t *testing.T) {
 }
 
 func TestRunsAreShort(t *testing.T) {
-	const limit = 7_000
-	words := countWords(t, "docs/guide/runs.md", "docs/reference/runs.md", "docs/internals/runs.md")
+	const limit = 4_500
+	words := countWords(t, "docs/guide/runs.md", "docs/internals/runs.md")
 	if words > limit {
 		t.Errorf("the pages on runs have %d words, more than %d: let the stops explain the corner cases", words, limit)
 	}

@@ -1,4 +1,4 @@
-// Package smoke runs the README's job from end to end: the word count, as a plugin, on a cluster of real processes.
+// Package smoke runs the word count from end to end: as a plugin, on a cluster of real processes.
 // It is the one cluster test in make test, so it needs no privileges and builds nothing but fletch and that plugin.
 package smoke
 

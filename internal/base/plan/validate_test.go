@@ -29,7 +29,7 @@ func TestValidateStructure(t *testing.T) {
 		{"map described", func(g *plan.Graph) { g.Nodes[1].Exchange = &plan.Shuffle{} }, "an exchange, and only an exchange, says how it partitions"},
 		{"sink undescribed", func(g *plan.Graph) { g.Nodes[3].Sink = nil }, "a sink, and only a sink, says where it writes"},
 		{"both inputs", func(g *plan.Graph) { g.Nodes[0].Source.Items = 1 }, "it reads files and items at once"},
-		{"partitioning", func(g *plan.Graph) { g.Nodes[2].Exchange.Partitioning = 5 }, "Reduce (jobs/job.go:1): unknown partitioning 5"},
+		{"partitioning", func(g *plan.Graph) { g.Nodes[2].Exchange.Partitioning = 6 }, "Reduce (jobs/job.go:1): unknown partitioning 6"},
 		{"side of itself", func(g *plan.Graph) { g.Nodes[3].Sides = []int{3} }, "csvio.Write (jobs/job.go:2): its side input 3 does not come before it"},
 		{"filtered", func(g *plan.Graph) { g.Nodes[1].Filtered = []int{0} }, "its input 0 can't be filtered"},
 		{"negative side", func(g *plan.Graph) { g.Nodes[3].Sides = []int{-1} }, "its side input -1 does not come before it"},

@@ -290,7 +290,7 @@ func TestBadMessages(t *testing.T) {
 		{node(&Node{Inputs: []int32{0, math.MaxInt32}}), "inputs is 2147483647"},
 		{node(&Node{Source: &Input{Items: -1}}), "items is -1"},
 		{node(&Node{Source: &Input{ItemBytes: math.MinInt64}}), "size is -9223372036854775808"},
-		{node(&Node{Exchange: &Shuffle{Partitioning: 5}}), "unknown partitioning 5"},
+		{node(&Node{Exchange: &Shuffle{Partitioning: 6}}), "unknown partitioning 6"},
 		{node(&Node{Exchange: &Shuffle{Partitions: maxPartitions + 1}}), "partitions is 65537"},
 		{stage(&Stage{Root: -1}), "root is -1"},
 		{stage(&Stage{Nodes: make([]int32, maxNodes+1)}), "10001 operators, but"},

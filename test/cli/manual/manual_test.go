@@ -22,16 +22,22 @@ func codeBlocks(t *testing.T, page string) [][]string {
 	return regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$").FindAllStringSubmatch(string(text), -1)
 }
 
-// TestReadme runs the README's commands for a cluster, with another output directory.
+// TestReadme runs the README's commands with another output directory. TestMain stands in for the installation.
 func TestReadme(t *testing.T) {
 	t.Parallel()
 	r := newReader(t)
 	r.dir = "../../.."
+	installation := regexp.MustCompile(`(?m)^(make|export) .*\n`)
+	var printed string
 	for _, block := range codeBlocks(t, "README.md") {
-		if commands, ok := strings.CutPrefix(block[2], "make build\n"); ok {
-			r.run(strings.NewReplacer("./fletch ", "fletch ", "/tmp/", "~/").Replace(commands))
+		if block[1] == "sh" {
+			printed += r.run(strings.ReplaceAll(installation.ReplaceAllString(block[2], ""), "/tmp/", "~/"))
 		}
 	}
+	if !strings.Contains(printed, "\nsheet these\n") {
+		t.Errorf("the commands print no anagrams:\n%s", printed)
+	}
+	r.run("test -f ~/myjob/main.go\n")
 	if counts := r.run("cat ~/counts-cluster/part-*\n"); !strings.Contains(counts, "\nthe,369\n") {
 		t.Errorf("wrong counts:\n%s", counts)
 	}

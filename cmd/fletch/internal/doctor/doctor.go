@@ -182,7 +182,7 @@ func jobs(sandbox func() (landlock string, err error), groups bool) checkFunc {
 		case landlock != "":
 			return Warn, "this machine allows no user namespaces, so fletch worker uses Landlock: " + landlock + "; fletch cluster up uses no sandbox"
 		case err != nil:
-			return Warn, fmt.Sprintf("on a worker here, they could read the cluster's secret and the data of other jobs: %v: docs/reference/security.md says what to allow", err)
+			return Warn, fmt.Sprintf("on a worker here, they could read the cluster's secret and the data of other jobs: %v: docs/guide/security.md says what to allow", err)
 		}
 		text := "a worker here confines them to their own data, and looks at their memory ten times a second"
 		if groups {

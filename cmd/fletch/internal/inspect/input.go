@@ -1,6 +1,6 @@
 // Package inspect finds out what an input holds, without a job: its format, the options and the Go type with which a job reads it, its
 // number of rows and its first records. It reads metadata or a sample, always with the readers of jobs, which package probe makes
-// available. Its own part is guessing and printing. The rules are in docs/reference/look.md.
+// available. Its own part is guessing and printing.
 package inspect
 
 import (

@@ -1,6 +1,6 @@
 // Package audience creates files that are no more readable than the places their data belongs in. A job's checkpoints,
 // for example, lie outside its outputs, whose permissions therefore don't protect them. It restricts files, and never
-// a directory, which may be the user's. The rules: docs/reference/outputs.md.
+// a directory, which may be the user's. The rules: docs/guide/outputs.md.
 package audience
 
 import (

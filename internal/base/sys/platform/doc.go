@@ -1,5 +1,5 @@
 // Package platform has the system calls that differ between Linux and macOS. It makes no decisions: a caller gets the
-// same result on both systems, or an answer that means "unknown". docs/reference/platforms.md lists what users notice.
+// same result on both systems, or an answer that means "unknown". docs/guide/build.md#platforms lists what users notice.
 //
 //	*_linux.go   the Linux version
 //	*_posix.go   the plain POSIX version, for macOS; the build tag fletch_posix selects it on Linux, to test it

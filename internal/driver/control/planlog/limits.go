@@ -12,7 +12,7 @@ import (
 const maxBlocks = 1 << 30
 
 // clusterPlan returns the plan to log, or an error if the job is beyond the limits of a cluster: see
-// docs/reference/cluster.md.
+// docs/guide/operate.md.
 func (p *Planner) clusterPlan(g *plan.Graph, splits map[int][]plan.Split, settings state.Settings) (*plan.Plan, error) {
 	planned, err := p.Plan(g, splits, settings)
 	if err == nil {
