@@ -78,7 +78,7 @@ func (j *Job) Err() error {
 	errs := slices.Clone(j.errs)
 	for _, op := range j.ops {
 		if op.Mistake != nil {
-			errs = append(errs, fmt.Errorf("%s (%s): %w", op.Op, op.Site, op.Mistake))
+			errs = append(errs, fmt.Errorf("%s: %w", op.String(), op.Mistake))
 		}
 	}
 	if len(errs) > 0 {
@@ -176,13 +176,14 @@ func (d dataset) require(ok bool, format string, args ...any) {
 // mistake. An error about its type counts only if there is no other, because it often follows from one.
 func (j *Job) add(op *exec.Operator, out reflect.Type, wrong ...error) dataset {
 	if j == nil {
-		panic(fmt.Sprintf("engine: %s (%s) is given the zero value of a dataset or a job", op.Op, callsite.Caller()))
+		panic(fmt.Sprintf("engine: %s (%s) is given the zero value of a dataset or a job", cmp.Or(callsite.Library(op.Op), op.Op), callsite.Caller()))
 	}
 	if j.running.Load() > 0 && exec.InTask() {
 		panic(fmt.Sprintf("%s (%s) is called while the job runs, where it has no effect: call operators in the function that makes the job, "+
-			"not in those that the job runs", op.Op, callsite.Caller()))
+			"not in those that the job runs", cmp.Or(callsite.Library(op.Op), op.Op), callsite.Caller()))
 	}
 	op.ID, op.Site, op.Running, op.Resources = len(j.ops), callsite.Caller(), &j.running, &j.resources
+	op.Library = callsite.Library(op.Op)
 	var err error
 	var nulls string
 	if op.Out, err = exec.TypeOf(out); err == nil {
@@ -197,7 +198,7 @@ func (j *Job) add(op *exec.Operator, out reflect.Type, wrong ...error) dataset {
 
 // mistake records what is wrong with an operator.
 func (j *Job) mistake(op *exec.Operator, err error) {
-	j.errs = append(j.errs, fmt.Errorf("%s (%s): %w", op.Op, op.Site, err))
+	j.errs = append(j.errs, fmt.Errorf("%s: %w", op.String(), err))
 }
 
 // mistype records that the type of an operator is wrong. If one of its inputs has a wrong type, that is the reason, and it is reported only

@@ -126,6 +126,7 @@ func (p *prepared) settings() state.Settings {
 		MaxUser:          1,
 		MaxFailedRecords: p.config.MaxFailedRecords,
 		MaxFailedShare:   p.config.MaxFailedShare,
+		Profile:          p.config.Profile != "",
 	}
 }
 

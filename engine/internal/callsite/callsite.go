@@ -2,12 +2,14 @@
 package callsite
 
 import (
+	"path"
 	"path/filepath"
 	"runtime"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
+	"unicode"
 )
 
 // helpers holds the line at which each function has first called engine.Helper, by the function's name. All instances of a generic function
@@ -42,6 +44,36 @@ func Caller() string {
 	}
 	return site
 }
+
+// Library returns the function of Fletch that the job's code has called, such as minhash.Duplicates, if that adds the
+// operator op of another package. Otherwise it returns "".
+func Library(op string) string {
+	var pcs [maxFrames]uintptr
+	called := ""
+	for _, pc := range pcs[:runtime.Callers(2, pcs[:])] {
+		f := frameAt(pc)
+		if !inFletch(f) {
+			break
+		}
+		called = f.Function
+	}
+	return libraryOf(called, op)
+}
+
+// libraryOf is Library for a function as the runtime names it, such as fletch/engine/graph.Components[...].
+func libraryOf(function, op string) string {
+	qualified, _, _ := strings.Cut(function, "[")
+	pkg, name, _ := strings.Cut(path.Base(qualified), ".")
+	isExported := strings.IndexFunc(name, unicode.IsUpper) == 0 && !strings.Contains(name, ".") // not a method or closure
+	isLibrary := !slices.Contains(notLibraries, pkg) && !strings.Contains(qualified, "/internal/")
+	if !isExported || !isLibrary || strings.HasPrefix(op, pkg+".") {
+		return ""
+	}
+	return pkg + "." + name
+}
+
+// notLibraries are the packages whose functions are operators themselves, or run them.
+var notLibraries = []string{"engine", "local", "connectortest"}
 
 // Origin has hashes of the stack on which a node was added: of the call in the job's code, and of the frames within Fletch. Unlike Caller, it
 // tells apart the calls on one line.

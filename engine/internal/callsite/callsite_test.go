@@ -19,3 +19,20 @@ func TestInFletch(t *testing.T) {
 		}
 	}
 }
+
+func TestLibraryOf(t *testing.T) {
+	for _, test := range []struct{ function, op, want string }{
+		{"fletch/engine/minhash.Duplicates[...]", "Iterate", "minhash.Duplicates"},
+		{"fletch/connector/postgres.Read[...]", "connector.Read", "postgres.Read"},
+		{"fletch/format/fileio.Process[...]", "Process", "fileio.Process"},
+		{"fletch/format/csvio.WriteWith[...]", "csvio.Write.keep", ""},
+		{"fletch/engine.Count[...]", "Count", ""},
+		{"fletch/local.Collect[...]", "Collect", ""},
+		{"fletch/engine/graph.stars.func1", "Map", ""},
+		{"", "Map", ""},
+	} {
+		if got := libraryOf(test.function, test.op); got != test.want {
+			t.Errorf("%s adds %s as %q, want %q", test.function, test.op, got, test.want)
+		}
+	}
+}

@@ -92,7 +92,7 @@ func GraphBytes(g *Graph) int64 {
 	}
 	for i := range g.Nodes {
 		node := &g.Nodes[i]
-		n += recordBytes + int64(len(node.Op)+len(node.Site)+len(node.Type)+8*len(node.Inputs)+8*len(node.Sides)) + TextBytes(node.Needs.Labels)
+		n += recordBytes + int64(len(node.Op)+len(node.Library)+len(node.Site)+len(node.Type)+8*len(node.Inputs)+8*len(node.Sides)) + TextBytes(node.Needs.Labels)
 		if node.Source != nil {
 			n += TextBytes(node.Source.Patterns)
 		}

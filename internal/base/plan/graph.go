@@ -68,12 +68,15 @@ func (g *Graph) Filters() bool {
 
 // Node is one operator of the graph.
 type Node struct {
-	ID     int    `json:"id"`
-	Kind   Kind   `json:"kind"`
-	Role   Role   `json:"-"`
-	Op     string `json:"op"`   // the operator's public name, such as FlatMap
-	Site   string `json:"site"` // file:line of the call that made it
-	Inputs []int  `json:"inputs,omitempty"`
+	ID   int    `json:"id"`
+	Kind Kind   `json:"kind"`
+	Role Role   `json:"-"`
+	Op   string `json:"op"`   // the operator's public name, such as FlatMap
+	Site string `json:"site"` // file:line of the call that made it
+	// Library is the function of one of Fletch's libraries that the job has called at Site, such as minhash.Duplicates. It is
+	// empty if Op names that function. It is only shown, so neither fingerprints nor checkpoints compare it.
+	Library string `json:"library,omitempty"`
+	Inputs  []int  `json:"inputs,omitempty"`
 	// Sides are the node's side inputs: exchanges before it. Each task in which the node consumes records reads them whole. The node is a Narrow node,
 	// or the writing side of an Exchange or a Sink.
 	Sides []int `json:"sides,omitempty"`

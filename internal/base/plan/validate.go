@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path"
@@ -23,12 +24,15 @@ const (
 	maxGiven    = 16      // numbers or columns that an operator was given
 )
 
-// String names a node as error messages do: the operator and the place of its call.
+// Name returns the function that the job has called to add the node.
+func (n *Node) Name() string { return cmp.Or(n.Library, n.Op) }
+
+// String names a node as error messages do: the function and the place of its call.
 func (n *Node) String() string {
 	if n.Site == "" {
-		return n.Op
+		return n.Name()
 	}
-	return n.Op + " (" + n.Site + ")"
+	return n.Name() + " (" + n.Site + ")"
 }
 
 // Validate reports everything that is wrong with the graph, each problem with its operator and call site. The other functions of this
@@ -89,11 +93,12 @@ func (p *problems) text(owner, what, s string, limit int) {
 func (p *problems) node(g *Graph, i int) {
 	n := &g.Nodes[i]
 	name := fmt.Sprintf("operator %d", i)
-	if n.Op != "" && len(n.Op) <= maxName && len(n.Site) <= maxPath {
+	if n.Op != "" && len(n.Name()) <= maxName && len(n.Site) <= maxPath {
 		name = n.String()
 	}
 	p.check(n.ID == i, "%s: its ID is %d at position %d", name, n.ID, i)
 	p.text(name, "operator's name", n.Op, maxName)
+	p.check(len(n.Library) <= maxName, "%s: the library's name has %d bytes, more than %d", name, len(n.Library), maxName)
 	p.check(len(n.Site) <= maxPath, "%s: the call site has %d bytes, more than %d", name, len(n.Site), maxPath)
 	p.check(len(n.Type) <= maxType, "%s: the type has %d bytes, more than %d", name, len(n.Type), maxType)
 	p.check(len(n.Options) <= maxName, "%s: the hash of its options has %d bytes, more than %d", name, len(n.Options), maxName)

@@ -71,7 +71,7 @@ func nodeOf(n *plan.Node) *Node {
 		Id: narrow(n.ID), Kind: uint32(n.Kind), Role: uint32(n.Role), Op: n.Op, Site: n.Site,
 		Inputs: narrowAll(n.Inputs), Sides: narrowAll(n.Sides), Lookup: narrowAll(n.Lookup), Order: uint32(n.Order),
 		Type: n.Type, Given: n.Given, Options: n.Options, Filtered: narrowAll(n.Filtered), Reduces: uint32(n.Reduces), Needs: needsOf(n.Needs),
-		Lenient: uint32(n.Lenient),
+		Lenient: uint32(n.Lenient), Library: n.Library,
 	}
 	if s := n.Source; s != nil {
 		m.Source = &Input{Items: s.Items, ItemBytes: s.ItemBytes, Cut: uint32(s.Cut), Multiline: s.Multiline, TablesAsFiles: s.TablesAsFiles, OnlyNew: s.OnlyNew}
@@ -122,17 +122,18 @@ func (c *checker) node(m *Node) plan.Node {
 	known("kind", m.GetKind(), uint32(plan.Join))
 	known("order", m.GetOrder(), uint32(plan.Varies))
 	n := plan.Node{
-		ID:     c.index("an operator's id", m.GetId(), maxNodes),
-		Kind:   plan.Kind(m.GetKind()),
-		Role:   plan.Role(m.GetRole()),
-		Op:     m.GetOp(),
-		Site:   m.GetSite(),
-		Inputs: c.nodes("inputs", m.GetInputs()),
-		Sides:  c.nodes("sides", m.GetSides()),
-		Lookup: c.nodes("inputs to look up", m.GetLookup()),
-		Order:  plan.Order(m.GetOrder()),
-		Type:   m.GetType(),
-		Given:  m.GetGiven(),
+		ID:      c.index("an operator's id", m.GetId(), maxNodes),
+		Kind:    plan.Kind(m.GetKind()),
+		Role:    plan.Role(m.GetRole()),
+		Op:      m.GetOp(),
+		Site:    m.GetSite(),
+		Library: m.GetLibrary(),
+		Inputs:  c.nodes("inputs", m.GetInputs()),
+		Sides:   c.nodes("sides", m.GetSides()),
+		Lookup:  c.nodes("inputs to look up", m.GetLookup()),
+		Order:   plan.Order(m.GetOrder()),
+		Type:    m.GetType(),
+		Given:   m.GetGiven(),
 
 		Options:  m.GetOptions(),
 		Filtered: c.nodes("inputs to filter", m.GetFiltered()),

@@ -1074,6 +1074,7 @@ type Node struct {
 	Role          uint32                 `protobuf:"varint,23,opt,name=role,proto3" json:"role,omitempty"`                                // plan.Role
 	JoinKeys      []uint64               `protobuf:"varint,24,rep,packed,name=join_keys,json=joinKeys,proto3" json:"join_keys,omitempty"` // plan.MultiJoin.Keys
 	Lenient       uint32                 `protobuf:"varint,25,opt,name=lenient,proto3" json:"lenient,omitempty"`
+	Library       string                 `protobuf:"bytes,40,opt,name=library,proto3" json:"library,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1281,6 +1282,13 @@ func (x *Node) GetLenient() uint32 {
 		return x.Lenient
 	}
 	return 0
+}
+
+func (x *Node) GetLibrary() string {
+	if x != nil {
+		return x.Library
+	}
+	return ""
 }
 
 type Needs struct {
@@ -4481,7 +4489,7 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\x04Loop\x12\x16\n" +
 	"\x06rounds\x18\x01 \x01(\x05R\x06rounds\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x05R\x04next\x12\x12\n" +
-	"\x04done\x18\x03 \x01(\x05R\x04done\"\xf7\x05\n" +
+	"\x04done\x18\x03 \x01(\x05R\x04done\"\x91\x06\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\rR\x04kind\x12\x0e\n" +
@@ -4510,7 +4518,8 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\x05needs\x18\x16 \x01(\v2\x10.fletch.v1.NeedsR\x05needs\x12\x12\n" +
 	"\x04role\x18\x17 \x01(\rR\x04role\x12\x1b\n" +
 	"\tjoin_keys\x18\x18 \x03(\x04R\bjoinKeys\x12\x18\n" +
-	"\alenient\x18\x19 \x01(\rR\alenient\"B\n" +
+	"\alenient\x18\x19 \x01(\rR\alenient\x12\x18\n" +
+	"\alibrary\x18( \x01(\tR\alibrary\"B\n" +
 	"\x05Needs\x12\x16\n" +
 	"\x06labels\x18\x01 \x03(\tR\x06labels\x12!\n" +
 	"\fmemory_bytes\x18\x02 \x01(\x03R\vmemoryBytes\"N\n" +

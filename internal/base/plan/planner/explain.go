@@ -220,6 +220,9 @@ func (e *explainer) lines(s *plan.Spec) []line {
 	for i, id := range s.Nodes {
 		n := &e.graph.Nodes[id]
 		var notes []string
+		if n.Name() != n.Op {
+			notes = append(notes, "its "+n.Op)
+		}
 		if i > 0 {
 			if from := inputs(n, within); len(from) > 1 || len(from) == 1 && from[0] != s.Nodes[i-1] {
 				notes = append(notes, "from "+join(from))
@@ -234,7 +237,7 @@ func (e *explainer) lines(s *plan.Spec) []line {
 		}
 		notes = slices.Concat(notes, transfersTo(&s.Stage, id), e.describe(s, n))
 		within[id] = true
-		lines = append(lines, line{fmt.Sprint(id), n.Op, place(n), clip(n.Type), strings.Join(notes, ", ")})
+		lines = append(lines, line{fmt.Sprint(id), n.Name(), place(n), clip(n.Type), strings.Join(notes, ", ")})
 	}
 	return lines
 }
@@ -395,7 +398,10 @@ func (e *explainer) dead() string {
 		}
 		if !e.live[i] && !unnamed[i] {
 			n := &e.graph.Nodes[i]
-			names = append(names, n.Op+" ("+place(n)+")")
+			name := n.Name() + " (" + place(n) + ")"
+			if n.Library == "" || !slices.Contains(names, name) {
+				names = append(names, name)
+			}
 		}
 	}
 	return strings.Join(names, ", ")

@@ -87,7 +87,7 @@ function sharesOf(journal, stages) {
 const moved = (journal, stage) => (stage.writes.filter((id) => journal.operators.get(id).kind === 'exchange').length === 1 ? figures(journal, stage).shuffled : 0);
 
 // operatorsOf lists the operators of a stage, each with its place in the code and what it reads or writes.
-export const operatorsOf = (stage) => h('span', { class: 'operators' }, stage.operators.map((o) => h('span', null, h('b', null, o.op), ' ', h('code', null, o.site ?? ''), ' ',
+export const operatorsOf = (stage) => h('span', { class: 'operators' }, stage.operators.map((o) => h('span', null, h('b', null, o.name), o.name !== o.op && ` (its ${o.op})`, ' ', h('code', null, o.site ?? ''), ' ',
   (o.reads ?? o.writes) && h('code', { class: 'path' }, o.reads?.join(', ') ?? o.writes))));
 
 // briefly names the operators of a stage, and its input by as much of the path's end as tells it from the other inputs.
@@ -96,7 +96,7 @@ function briefly(journal, { operators }) {
   const others = journal.job.operators.flatMap((o) => o.reads ?? []).filter((path) => path !== input);
   const ends = input?.split('/').map((_, i, names) => names.slice(i).join('/'));
   const short = ends?.findLast((end) => /^[^*?[{=/]+(\/|$)/.test(end) && !others.some((path) => path.endsWith(`/${end}`))) ?? input;
-  return [input && h('code', { class: 'path', title: operators[0].reads.join('\n') }, short, more.length > 0 && ', …'), h('span', { class: 'names' }, operators.slice(input ? 1 : 0).map((o) => o.op).join(', '))];
+  return [input && h('code', { class: 'path', title: operators[0].reads.join('\n') }, short, more.length > 0 && ', …'), h('span', { class: 'names' }, operators.filter(beginsCall).slice(input ? 1 : 0).map((o) => o.name).join(', '))];
 }
 
 function card({ journal, status, stage, detailed, part, chosen, select }) {
@@ -141,4 +141,9 @@ function phases(sum, stage) {
   const all = { ...sum, work: workOf(sum) };
   const text = partsOf(stage).filter(([part]) => all[part] > 0).map(([part, name]) => `${name} ${percent(all[part] / sum.time)}`).join(', ');
   return h('span', { class: 'phases', role: 'img', 'aria-label': text, title: text }, parts.map(([part]) => h('span', { class: part, style: { 'flex-grow': all[part] } })));
+}
+
+// beginsCall is false for the further operators that one call of a library has added.
+function beginsCall(o, i, all) {
+  return !o.library || all[i - 1]?.name !== o.name || all[i - 1].site !== o.site;
 }

@@ -201,7 +201,7 @@ export class JobView {
     const [root] = stage.operators;
     const exchanges = new Set([...(root?.kind === 'join' ? root.inputs : [root?.id]), ...stage.writes]);
     return [...exchanges].filter((id) => keys.has(id)).map((id) => h('p', null,
-      `${percent(keys.get(id).share)} of the records that ${operators.get(id).op} takes have the key “${keys.get(id).key}”.`,
+      `${percent(keys.get(id).share)} of the records that ${operators.get(id).name} takes have the key “${keys.get(id).key}”.`,
       operators.get(id).combines && ' They are folded before the shuffle, so that costs nothing.'));
   }
 

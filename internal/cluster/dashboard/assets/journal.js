@@ -77,7 +77,7 @@ export class Journal {
     line.attempt.forEach((name, i) => {
       this.column[name] = i;
     });
-    for (const o of line.operators) this.operators.set(o.id, o);
+    for (const o of line.operators) this.operators.set(o.id, { ...o, name: o.library ?? o.op });
     const shown = (ids) => ids.filter((id) => !bookkeeping.test(this.operators.get(id).op));
     for (const s of line.stages) Object.assign(this.stage(s.id), { operators: shown(s.operators).map((id) => this.operators.get(id)), writes: shown(s.writes), after: s.after ?? [], loop: s.loop ?? 0, labels: s.labels ?? [], memory: s.memory_bytes ?? 0 });
   }

@@ -11,6 +11,7 @@ import (
 	"math"
 	"slices"
 
+	"fletch/internal/base/plan"
 	"fletch/internal/base/text/units"
 	"fletch/internal/driver/control/journal"
 	"fletch/report"
@@ -108,8 +109,5 @@ func percent(share float64) string {
 
 // named returns an operator with its place in the job's code.
 func named(o *journal.Operator) string {
-	if o.Site == "" {
-		return o.Op
-	}
-	return fmt.Sprintf("%s (%s)", o.Op, o.Site)
+	return (&plan.Node{Op: o.Op, Library: o.Library, Site: o.Site}).String()
 }

@@ -52,7 +52,7 @@ func (a *analysis) grouped(f *figures, taskTime float64) *report.Advice {
 		return nil
 	}
 	for _, id := range f.inputs() {
-		if group := a.operators[id]; group.Op == "GroupByKey" {
+		if group := a.operators[id]; group.Op == "GroupByKey" && group.Library == "" { // users can't change a library
 			return say("fold", f.ID, 0, "%s sends %s records through the shuffle, and %s come out. If its function adds them up, counts them or keeps a few, "+
 				"use Summarize or Count, which fold most of them before the shuffle.", named(&group), units.Count(f.sum.rowsIn), units.Count(f.sum.rowsOut))
 		}

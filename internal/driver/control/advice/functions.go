@@ -1,6 +1,7 @@
 package advice
 
 import (
+	"slices"
 	"strings"
 
 	"fletch/report"
@@ -17,11 +18,15 @@ const (
 // slowFunctions finds the stages that are worth a CPU profile.
 func (a *analysis) slowFunctions() (list []*report.Advice) {
 	const maxNames = 3
+	remedy := "run the job with --profile cpu.pprof"
+	if a.profiled {
+		remedy = "open the job's profile with go tool pprof -top"
+	}
 	for _, f := range a.computing() {
 		if names := a.suspects(f); len(names) > 0 {
 			list = append(list, say("functions", f.ID, 0, "Stage %d spends %s of its time in operators such as %s. "+
-				"To see which functions use the CPU, run the job with --profile cpu.pprof. If one waits for a service, use Call.",
-				f.ID, percent(f.sum.work/f.sum.busy()), strings.Join(names[:min(len(names), maxNames)], ", ")))
+				"To see which functions use the CPU, %s. If one waits for a service, use Call.",
+				f.ID, percent(f.sum.work/f.sum.busy()), strings.Join(names[:min(len(names), maxNames)], ", "), remedy))
 		}
 	}
 	return list
@@ -41,5 +46,5 @@ func (a *analysis) suspects(f *figures) (names []string) {
 			names = append(names, named(&o))
 		}
 	}
-	return names
+	return slices.Compact(names) // the operators of a library have one name
 }

@@ -28,6 +28,7 @@ type History struct {
 	latest    float64   // the end of the last attempt
 	attempts  int64
 	partial   bool     // lines are missing, so a time without attempts proves nothing
+	profiled  bool     // the job records a CPU profile
 	previous  *attempt // of the line before, if that was one; stages and rounds don't count
 }
 
@@ -138,6 +139,7 @@ func (h *History) take(line any) {
 
 func (h *History) begin(b *journal.Begin) {
 	h.operators, h.keys, h.stages, h.partial = map[int]journal.Operator{}, map[int]*journal.Key{}, nil, h.partial || b.Partial
+	h.profiled = b.Profiled
 	h.rounds, h.consumers = map[int]int{}, map[int]int{}
 	for i := range b.Operators {
 		h.operators[b.Operators[i].ID] = b.Operators[i]

@@ -98,6 +98,9 @@ func (a *analysis) oneKey(f *figures) *report.Advice {
 				remedy = fmt.Sprintf("Several tasks share a key of %s, unless --partitions is set, a Checkpoint or a Sample follows, one task has written all "+
 					"its records, or the result depends on which records of the other input have a match. Handle that key apart, with Filter and Union", named(&f.root))
 			}
+			if exchange.Library != "" { // users can't change its operators
+				remedy = fmt.Sprintf("The key is one of %s, whose input has many records that belong together", named(&exchange))
+			}
 			return say("key", f.ID, f.lag(), "%s of the records have the key “%s”. One task gets all of them%s. %s.", percent(key.Share), key.Key, slow, remedy)
 		}
 	}

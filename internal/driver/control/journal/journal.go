@@ -180,14 +180,16 @@ type (
 		Stages    []Stage    `json:"stages"`
 		Attempt   []string   `json:"attempt"` // the names of the values in the lines of attempts
 		Partial   bool       `json:"partial,omitempty"`
+		Profiled  bool       `json:"profiled,omitempty"` // it records a CPU profile
 	}
 	// Operator is an operator of the job's graph.
 	Operator struct {
-		ID     int    `json:"id"`
-		Op     string `json:"op"`
-		Site   string `json:"site,omitempty"`
-		Kind   string `json:"kind"`
-		Inputs []int  `json:"inputs,omitempty"`
+		ID      int    `json:"id"`
+		Op      string `json:"op"`
+		Library string `json:"library,omitempty"` // as in plan.Node
+		Site    string `json:"site,omitempty"`
+		Kind    string `json:"kind"`
+		Inputs  []int  `json:"inputs,omitempty"`
 		// Of sources and sinks:
 		Reads  []string `json:"reads,omitempty"`
 		Files  int      `json:"files,omitempty"`
@@ -275,11 +277,12 @@ const maxReads = 10
 func (w *Writer) begin(dst []byte, j *state.Job, partial bool) []byte {
 	w.Continues = true
 	b := Begin{Event: "job", Format: Format, ID: j.ID, Name: j.Name(), User: j.User, Submitted: j.Submitted, Stages: []Stage{}, Attempt: columns[:], Partial: partial}
+	b.Profiled = j.Settings.Profile
 	b.Args = shownArguments(slices.Concat(j.Args, w.Args))
 	graph := plan.Reordered(j.Graph, j.Executed())
 	for i := range graph.Nodes {
 		n := &graph.Nodes[i]
-		o := Operator{ID: n.ID, Op: n.Op, Site: n.Site, Kind: kinds[n.Kind], Inputs: n.Inputs}
+		o := Operator{ID: n.ID, Op: n.Op, Library: n.Library, Site: n.Site, Kind: kinds[n.Kind], Inputs: n.Inputs}
 		if in := n.Source; in != nil {
 			o.Reads = in.Patterns[:min(len(in.Patterns), maxReads)]
 			if in.Found != nil {

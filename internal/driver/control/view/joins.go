@@ -65,7 +65,7 @@ func (c *joinCounts) of(id tally.Key) int64 { return max(c.counts[id], 0) }
 
 func (c *joinCounts) describe(chain plan.Chain, multiWay bool) report.Join {
 	last, names := &c.graph.Nodes[chain.Last], c.exchangeNames(chain, multiWay)
-	out := report.Join{Node: last.ID, Operator: last.Op, Site: last.Site, MultiWay: multiWay}
+	out := report.Join{Node: last.ID, Operator: last.Name(), Site: last.Site, MultiWay: multiWay}
 	out.Inputs, _ = c.inputs(chain, last, names)
 	out.Rows = c.of(tally.Key{Kind: tally.JoinResults, Node: last.ID})
 	return out

@@ -167,12 +167,16 @@ func between(start, end, now time.Time) float64 {
 	return max(end.Sub(start).Seconds(), 0)
 }
 
-// name returns the stage's operators in the order of the data.
+// name returns the stage's operators in the order of the data. It names a call of a library once.
 func name(g *plan.Graph, s *plan.Stage) string {
 	var names []string
-	for _, n := range s.Nodes {
-		if g.Nodes[n].Role != plan.RoleBookkeeping {
-			names = append(names, g.Nodes[n].Op)
+	previous := ""
+	for _, id := range s.Nodes {
+		n := &g.Nodes[id]
+		sameCall := n.Library != "" && n.String() == previous
+		if n.Role != plan.RoleBookkeeping && !sameCall {
+			names = append(names, n.Name())
+			previous = n.String()
 		}
 	}
 	if s.Seals {
