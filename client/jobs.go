@@ -2,9 +2,11 @@ package client
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"math"
 	"time"
 
@@ -40,6 +42,8 @@ type Submission struct {
 	Profile bool
 	// Priority is from -10 to 10. Each step up doubles the job's part of its user's share.
 	Priority int
+	// LogLevel is the lowest level that the job's log keeps: see Client.Logs. The zero value is slog.LevelInfo.
+	LogLevel slog.Level
 	// Env and Secrets are variables, by name, that the job's executors get, and no other process. The masters store Env as clear text until
 	// the job has ended, and Secrets only encrypted. Secrets are masked in the job's logs, errors and status; an open cluster refuses them.
 	Env, Secrets map[string]string
@@ -128,6 +132,7 @@ func (s *Submission) request() (*api.SubmitRequest, error) {
 			MaxFailedShare:   s.MaxFailedShare,
 			Profile:          s.Profile,
 			Priority:         int32(s.Priority),
+			LogLevel:         int32(s.LogLevel),
 		},
 	}
 	// So local times that the job's functions format are the same on all workers and here.
@@ -218,7 +223,11 @@ type LogLine struct {
 	Attempt string    `json:"attempt"` // empty if the executor itself printed it
 	Time    time.Time `json:"time"`
 	Level   string    `json:"level"`
-	Text    string    `json:"text"`
+	Text    string    `json:"text"` // what was printed, or the message followed by its attributes
+	// Message and Attrs are the parts of a line that was logged with engine.Task.Logger. Attrs is an object, as
+	// slog.JSONHandler writes the attributes and groups. It is nil if that has more than 8 KiB.
+	Message string          `json:"message,omitempty"`
+	Attrs   json.RawMessage `json:"attrs,omitempty"`
 }
 
 // Logs calls see with each line of a job's log, one worker after the other. With follow, it continues with new lines
@@ -232,8 +241,19 @@ func (c *Client) Logs(ctx context.Context, id string, follow bool, see func(LogL
 			return nil
 		}
 		seen[l.GetWorker()]++
-		return see(LogLine{l.GetWorker(), l.GetAttempt(), time.Unix(0, l.GetTimeUnixNanos()).UTC(), l.GetLevel(), l.GetText()})
+		return see(logLineOf(l))
 	})
+}
+
+func logLineOf(m *api.LogLine) LogLine {
+	line := LogLine{
+		Worker: m.GetWorker(), Attempt: m.GetAttempt(), Time: time.Unix(0, m.GetTimeUnixNanos()).UTC(),
+		Level: m.GetLevel(), Text: m.GetText(), Message: m.GetMessage(),
+	}
+	if m.GetAttrs() != "" {
+		line.Attrs = json.RawMessage(m.GetAttrs())
+	}
+	return line
 }
 
 // logLines calls see with each line of a log. Each leader sends it from the start, and begin is called before that.

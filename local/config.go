@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"math"
 	"os"
@@ -16,6 +15,7 @@ import (
 	"fletch/internal/base/files/tempdir"
 	"fletch/internal/base/plan"
 	"fletch/internal/base/sys/machine"
+	"fletch/internal/base/text/logtext"
 	"fletch/internal/base/text/terminal"
 	"fletch/internal/base/text/units"
 	"fletch/internal/driver/render"
@@ -121,13 +121,17 @@ type Config struct {
 	Profile string
 	// Explain prints the plan instead of running the job. Only Main uses it.
 	Explain bool
-	// JSON prints the result as JSON on standard output. What the job itself prints there goes to standard error. Only
-	// Main uses it.
+	// JSON prints the result as JSON on standard output. What the job itself prints there goes to standard error, and
+	// each log record is a line of JSON there. Only Main uses it.
 	JSON bool
 	// Quiet prints no progress and no summary, but warnings. Only Main uses it.
 	Quiet bool
-	// Log receives what the engine and user code log. Default: nothing is logged. Main logs to standard error.
+	// Log receives what the engine and user code log. Its handler chooses the levels. Default: nothing is logged. Main
+	// logs to standard error.
 	Log *slog.Logger
+	// LogLevel is the lowest level that Main prints, and that goes to the Journal. Default: slog.LevelInfo, but with
+	// Quiet, Main prints only slog.LevelWarn and above.
+	LogLevel slog.Leveler
 
 	status   status           // where Main reports to the parent process
 	stdout   *os.File         // where Main wants the output - printed; nil: os.Stdout
@@ -227,6 +231,11 @@ var Settings = []Setting{
 			}
 			c.Profile = value
 			return nil
+		}},
+	{"FLETCH_LOG_LEVEL", "log-level", false, "log messages of `LEVEL` and above: debug, info, warn or error (default: info, or warn with --quiet)",
+		func(c *Config, value string) (err error) {
+			c.LogLevel, err = logtext.ParseLevel(value)
+			return err
 		}},
 	{"FLETCH_EXPLAIN", "explain", true, "print the plan instead of running the job",
 		on(func(c *Config) *bool { return &c.Explain })},
@@ -331,7 +340,7 @@ func (c Config) withDefaults() (Config, error) {
 		c.warned = new(rerun.Warnings)
 	}
 	if c.Log == nil {
-		c.Log = slog.New(slog.NewTextHandler(io.Discard, nil))
+		c.Log = slog.New(slog.DiscardHandler)
 	}
 	return c, errors.Join(errs...)
 }

@@ -38,7 +38,11 @@ func (p *prepared) openJournal() error {
 	}
 	f := &journalFile{}
 	f.mu.file, f.mu.began = file, time.Now()
-	p.config.Log = slog.New(slog.NewMultiHandler(p.config.Log.Handler(), logtext.New(f.log)))
+	level := slog.LevelInfo
+	if p.config.LogLevel != nil {
+		level = p.config.LogLevel.Level()
+	}
+	p.config.Log = slog.New(slog.NewMultiHandler(p.config.Log.Handler(), logtext.New(level, f.log)))
 	p.journal = f
 	return nil
 }
@@ -83,10 +87,14 @@ func (f *journalFile) close() error {
 	return nil
 }
 
-func (f *journalFile) log(at time.Time, level slog.Level, text string) {
+func (f *journalFile) log(r logtext.Record) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	line := journal.Log(nil, journal.LogLine{At: at.Sub(f.mu.began).Microseconds(), Level: level.String(), Text: mask.Own().Text(text)})
+	secrets := mask.Own()
+	line := journal.Log(nil, journal.LogLine{
+		At: r.Time.Sub(f.mu.began).Microseconds(), Level: r.Level.String(), Text: secrets.Text(r.Text),
+		Message: secrets.Text(r.Message), Attrs: []byte(secrets.JSON(r.Attrs)),
+	})
 	if f.mu.logged += int64(len(line)); f.mu.logged <= journal.MaxLogBytes {
 		f.writeLocked(line)
 	}

@@ -8,7 +8,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
 	"os/signal"
 	"slices"
@@ -256,7 +255,7 @@ func (p *prepared) explain(w io.Writer) error {
 func show(ctx context.Context, result io.Writer, job *engine.Job, config Config) (report.Job, error) {
 	display := render.DisplayOf(cmp.Or(config.status.stderr, os.Stderr))
 	progress := render.NewProgress(os.Stderr, display)
-	config.Log, config.progress = slog.New(slog.NewTextHandler(mask.Own().Writer(progress), nil)), progress
+	config.Log, config.progress = config.mainLog(progress), progress
 	onProgress := func(j report.Job) { progress.Update(time.Now(), j) }
 	if config.Quiet {
 		onProgress = nil

@@ -1,11 +1,12 @@
 package master
 
 import (
-	"log/slog"
 	"slices"
 	"strings"
 	"sync"
 	"time"
+
+	"fletch/internal/base/text/logtext"
 )
 
 // decisionLog holds the master's latest log lines, which the dashboard shows as the leader's decisions.
@@ -23,11 +24,11 @@ type decision struct {
 // maxDecisions is how many decisions are remembered.
 const maxDecisions = 200
 
-func (d *decisionLog) add(at time.Time, level slog.Level, text string) {
-	text = strings.TrimSuffix(text, " error=<nil>") // the line about a job that succeeded ends with this
+func (d *decisionLog) add(r logtext.Record) {
+	text := strings.TrimSuffix(r.Text, " error=<nil>") // the line about a job that succeeded ends with this
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.decisions = append(d.decisions[max(0, len(d.decisions)+1-maxDecisions):], decision{at.UTC(), level.String(), text})
+	d.decisions = append(d.decisions[max(0, len(d.decisions)+1-maxDecisions):], decision{r.Time.UTC(), r.Level.String(), text})
 }
 
 // all returns the decisions, the latest last.

@@ -58,7 +58,10 @@ func (m *Master) askLogs(ctx context.Context, request *api.JobLogsRequest, last 
 	}
 	take := func(l *api.LogLine) error {
 		at := time.Unix(0, l.GetTimeUnixNanos()).Sub(submitted).Microseconds()
-		return add(journal.LogLine{At: at, Worker: l.GetWorker(), Attempt: l.GetAttempt(), Level: l.GetLevel(), Text: l.GetText()})
+		return add(journal.LogLine{
+			At: at, Worker: l.GetWorker(), Attempt: l.GetAttempt(), Level: l.GetLevel(), Text: l.GetText(),
+			Message: l.GetMessage(), Attrs: []byte(l.GetAttrs()),
+		})
 	}
 	if l := m.leading.Load(); l != nil {
 		return l.passLogs(ctx, request, !last, take)

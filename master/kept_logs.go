@@ -60,7 +60,8 @@ func (l *leader) keepLogs(worker string, then func()) {
 }
 
 func (k *keptLog) add(line *api.LogLine) error {
-	if k.bytes += len(line.GetText()) + len(line.GetAttempt()) + keptOverhead; k.bytes > journal.MaxLogBytes {
+	k.bytes += len(line.GetText()) + len(line.GetMessage()) + len(line.GetAttrs()) + len(line.GetAttempt()) + keptOverhead
+	if k.bytes > journal.MaxLogBytes {
 		return errLongLog
 	}
 	k.lines = append(k.lines, line)

@@ -86,6 +86,7 @@ func (l *leader) sendLogs(ctx context.Context, r *api.JobLogsRequest, send func(
 		err = journal.ReadLogs(stored, func(line journal.LogLine) error {
 			return send(&api.LogLine{
 				Worker: line.Worker, Attempt: line.Attempt, TimeUnixNanos: submitted.Add(time.Duration(line.At) * time.Microsecond).UnixNano(), Level: line.Level, Text: line.Text,
+				Message: line.Message, Attrs: api.Text(string(line.Attrs)),
 			})
 		})
 	}
@@ -257,5 +258,6 @@ func lineOf(w state.Worker, text []byte) (*api.LogLine, error) {
 	}
 	return &api.LogLine{
 		Worker: w.ID, Attempt: api.Text(line.Attempt), TimeUnixNanos: line.Time.UnixNano(), Level: api.Text(line.Level), Text: api.Text(line.Text),
+		Message: api.Text(line.Message), Attrs: api.Text(string(line.Attrs)),
 	}, nil
 }

@@ -156,7 +156,7 @@ func New(config Config) (*Master, error) {
 		return nil, err
 	}
 	decisions := &decisionLog{}
-	config.Log = slog.New(slog.NewMultiHandler(config.Log.Handler(), logtext.New(decisions.add)))
+	config.Log = slog.New(slog.NewMultiHandler(config.Log.Handler(), logtext.New(slog.LevelInfo, decisions.add)))
 	m := &Master{
 		config: config, decisions: decisions, peers: peers{creds: config.Credentials}, mux: serve.NewMux(listener, config.Credentials),
 		metrics: newMetrics(), dirRemoved: make(chan error, 1), pingTimeout: 500 * time.Millisecond,

@@ -111,6 +111,7 @@ func settingsOf(m *api.Settings) state.Settings {
 		MaxFailedShare:   m.GetMaxFailedShare(),
 		Profile:          m.GetProfile(),
 		Priority:         int(m.GetPriority()),
+		LogLevel:         int(m.GetLogLevel()),
 	}
 }
 

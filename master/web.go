@@ -426,6 +426,7 @@ func (s *web) logs(ctx context.Context, w http.ResponseWriter, r *http.Request) 
 	err = l.sendLogs(ctx, &api.JobLogsRequest{Id: r.PathValue("job"), Follow: true}, func(line *api.LogLine) error {
 		return errors.Join(encoder.Encode(logResponse{
 			Worker: line.GetWorker(), Attempt: line.GetAttempt(), Time: time.Unix(0, line.GetTimeUnixNanos()).UTC(), Level: line.GetLevel(), Text: line.GetText(),
+			Message: line.GetMessage(), Attrs: json.RawMessage(line.GetAttrs()),
 		}), out.Flush())
 	})
 	if err != nil {

@@ -1,6 +1,7 @@
 package master
 
 import (
+	"encoding/json"
 	"time"
 
 	"fletch/internal/base/plan"
@@ -34,11 +35,13 @@ type (
 	}
 	// logResponse is a line that a job has logged.
 	logResponse struct {
-		Worker  string    `json:"worker"`
-		Attempt string    `json:"attempt"`
-		Time    time.Time `json:"time"`
-		Level   string    `json:"level"`
-		Text    string    `json:"text"`
+		Worker  string          `json:"worker"`
+		Attempt string          `json:"attempt"`
+		Time    time.Time       `json:"time"`
+		Level   string          `json:"level"`
+		Text    string          `json:"text"`
+		Message string          `json:"message,omitempty"`
+		Attrs   json.RawMessage `json:"attrs,omitempty"`
 	}
 	clusterResponse struct {
 		Cluster   string           `json:"cluster"`

@@ -68,6 +68,8 @@ func (e *jobEnvironment) maskMessage(m *api.ExecutorMessage) {
 	}
 	if record := m.GetLog(); record != nil {
 		record.Text = e.mask.Text(record.GetText())
+		record.Message = e.mask.Text(record.GetMessage())
+		record.Attrs = e.mask.JSON(record.GetAttrs())
 	}
 	if stack := m.GetStack(); stack != nil {
 		stack.Text = e.mask.Text(stack.GetText())

@@ -54,3 +54,21 @@ func TestOwnCredentials(t *testing.T) {
 		t.Error(text)
 	}
 }
+
+// TestLogAttributes masks the secrets in a record's attributes, and drops attributes that are no JSON object.
+func TestLogAttributes(t *testing.T) {
+	b := newBench(t, nil)
+	s := b.master.session()
+	s.send(&api.MasterMessage{Message: &api.MasterMessage_Job{Job: &api.JobOrder{
+		Job: "j", Plugin: b.plugin, Args: []string{"ok", `log {"pin":4711,"n":1}`, `log {"cut":`},
+		Environment: &api.Environment{Secrets: [][]byte{[]byte("PIN=4711")}},
+	}}})
+	s.start("j", "j_0", 0)
+	s.start("j", "j_1", 1)
+	if line := b.logged("j", "pin"); string(line.Attrs) != `{"pin":"***","n":1}` || line.Message != `{"pin":***,"n":1}` {
+		t.Errorf("the message is %s, and the attributes are %s", line.Message, line.Attrs)
+	}
+	if line := b.logged("j", "cut"); line.Attrs != nil {
+		t.Errorf("the attributes are %s", line.Attrs)
+	}
+}

@@ -228,7 +228,7 @@ func (x *fakeExecutor) perform(attempt, script string, stop <-chan struct{}) err
 		fmt.Println(rest)
 	case "log":
 		x.send(&api.ExecutorMessage{Message: &api.ExecutorMessage_Log{Log: &api.LogRecord{
-			Attempt: attempt, TimeUnixNanos: 42, Level: "INFO", Text: rest}}})
+			Attempt: attempt, TimeUnixNanos: 42, Level: "INFO", Text: rest, Message: rest, Attrs: rest}}})
 	case "memory": // writes a text to reserved memory
 		reply, err := x.client.Reserve(context.Background(), &api.ReserveRequest{Attempt: attempt, Bytes: int64(len(rest))})
 		if err != nil {

@@ -197,7 +197,7 @@ func (a *agent) load(c *child) {
 		Job: o.GetJob(), Plugin: path, Sha256: o.GetPlugin(), Args: o.GetArgs(), Graph: o.GetGraph(), Stages: stages, Dir: j.dir,
 		MaxLineBytes: o.GetMaxLineBytes(), Parallelism: int32(a.config.Parallelism), Slots: int32(a.config.Slots),
 		Limits: a.limitsOf(c), MaxFailedRecords: o.GetMaxFailedRecords(), Tickets: tickets, Servers: servers,
-		Profile: o.GetProfile(), Preload: j.preload,
+		Profile: o.GetProfile(), Preload: j.preload, LogLevel: o.GetLogLevel(),
 	}}})
 	j.preload = false // if it fails, the first attempt finds out why
 	a.share()

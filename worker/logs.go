@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -14,12 +15,14 @@ import (
 	"sync"
 	"time"
 
+	"fletch/internal/base/text/truncate"
 	"fletch/internal/cluster/api"
 )
 
 const (
 	logBytes     = 16 << 20 // of one job; later records are counted and dropped
 	logTextBytes = 64 << 10 // of one record
+	logPartBytes = 16 << 10 // of its message, and of its attributes
 	logJobs      = 100      // jobs whose logs are kept
 )
 
@@ -29,6 +32,9 @@ type logLine struct {
 	Attempt string    `json:"attempt,omitempty"` // empty if the executor itself printed it
 	Level   string    `json:"level"`             // as slog names it; stdout or stderr for printed text
 	Text    string    `json:"text"`
+	// Message and Attrs are as in api.LogLine.
+	Message string          `json:"message,omitempty"`
+	Attrs   json.RawMessage `json:"attrs,omitempty"`
 }
 
 // logs holds what jobs log on this worker, one file for each job. A file's name starts with a growing number, so the
@@ -181,6 +187,11 @@ func (line logLine) encode() ([]byte, error) {
 		line.Text = line.Text[:logTextBytes] + "... (cut)"
 	}
 	line.Text = api.Text(line.Text)
+	line.Message = truncate.Marked(line.Message, logPartBytes, "... (cut)")
+	isObject := bytes.HasPrefix(line.Attrs, []byte("{"))
+	if len(line.Attrs) > logPartBytes || !isObject || !json.Valid(line.Attrs) {
+		line.Attrs = nil
+	}
 	b, err := json.Marshal(line)
 	return append(b, '\n'), err
 }

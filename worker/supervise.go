@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"slices"
@@ -78,6 +79,7 @@ func (a *agent) received(c *child, m *api.ExecutorMessage) {
 		if log := c.printed.log(); log != nil {
 			log.append(logLine{
 				Time: time.Unix(0, m.Log.GetTimeUnixNanos()), Attempt: m.Log.GetAttempt(), Level: m.Log.GetLevel(), Text: m.Log.GetText(),
+				Message: m.Log.GetMessage(), Attrs: []byte(m.Log.GetAttrs()),
 			})
 		}
 	case *api.ExecutorMessage_Loaded:
@@ -238,7 +240,7 @@ func (j *job) operators(stages map[int32]bool) []string {
 			if int(id) >= len(nodes) {
 				continue
 			}
-			name := nodes[id].GetOp() + " at " + nodes[id].GetSite()
+			name := cmp.Or(nodes[id].GetLibrary(), nodes[id].GetOp()) + " at " + nodes[id].GetSite()
 			if calls := nodes[id].GetCalls(); calls != nil && id == s.GetRoot() { // the stage's other operators are part of it
 				names = append(names, fmt.Sprintf("%s, with a Concurrency of %d", name, calls.GetConcurrency()))
 				break
@@ -246,7 +248,7 @@ func (j *job) operators(stages map[int32]bool) []string {
 			names = append(names, name)
 		}
 	}
-	return names
+	return slices.Compact(names) // the operators of a library have one name
 }
 
 func abbreviate(names []string) string { return units.List(names, maxNamed) }

@@ -97,12 +97,17 @@ func jobCancelCommand() *cli.Command {
 		})
 }
 
+// logTime is the layout of times in slog's text handler.
+const logTime = "2006-01-02T15:04:05.000Z07:00"
+
 func jobLogsCommand() *cli.Command {
 	var out output
 	var follow bool
 	return clientCommand(&cli.Command{
 		Name: "logs", Usage: "print what a job's code logged and printed", ArgsUsage: "ID",
-		Description: "Each line has the attempt, the level and the text. The lines are grouped by worker.\n" + abbreviated,
+		Description: "Each line has the time, the attempt, the level and the text. The lines are grouped by worker.\n" +
+			"With --json, attributes keep their types and groups. For debug messages, submit the job with\n" +
+			"--log-level debug. " + abbreviated,
 	},
 		func(ctx context.Context, c *cli.Context, cluster *client.Client) error {
 			j, err := findJob(ctx, cluster, c.Args().First())
@@ -113,7 +118,8 @@ func jobLogsCommand() *cli.Command {
 				if out.json {
 					return json.NewEncoder(terminal.JSON(c.App.Writer)).Encode(l)
 				}
-				_, err := fmt.Fprintf(c.App.Writer, "%s %s %s\n", terminal.Line(cmp.Or(l.Attempt, l.Worker)), terminal.Line(l.Level), terminal.Line(l.Text))
+				_, err := fmt.Fprintf(c.App.Writer, "%s %s %s %s\n", l.Time.Local().Format(logTime),
+					terminal.Line(cmp.Or(l.Attempt, l.Worker)), terminal.Line(l.Level), terminal.Line(l.Text))
 				return err
 			})
 		}, out.section(), config.Section{Settings: []config.Setting{

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"encoding/json"
 	"io"
 	"os"
 	"reflect"
@@ -76,10 +77,11 @@ var jsonHeadings = map[reflect.Type]string{
 
 // jsonLeaves names the types that encode themselves, and those for which the page refers to the source.
 var jsonLeaves = map[reflect.Type]string{
-	reflect.TypeFor[time.Time]():     "time",
-	reflect.TypeFor[client.Labels](): "array of string",
-	reflect.TypeFor[plan.Graph]():    "object",
-	reflect.TypeFor[plan.Stage]():    "object",
+	reflect.TypeFor[time.Time]():       "time",
+	reflect.TypeFor[client.Labels]():   "array of string",
+	reflect.TypeFor[plan.Graph]():      "object",
+	reflect.TypeFor[json.RawMessage](): "object",
+	reflect.TypeFor[plan.Stage]():      "object",
 }
 
 func TestJSONPageListsCommands(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"fletch/client"
 	"fletch/cmd/fletch/internal/config"
 	"fletch/internal/base/plan"
+	"fletch/internal/base/text/logtext"
 	"fletch/master/state"
 )
 
@@ -15,6 +16,11 @@ type submitSettings struct{ client.Submission }
 
 func (s *submitSettings) setMaxFailed(text string) (err error) {
 	s.MaxFailedRecords, s.MaxFailedShare, err = plan.ParseMaxFailed(text)
+	return err
+}
+
+func (s *submitSettings) setLogLevel(text string) (err error) {
+	s.LogLevel, err = logtext.ParseLevel(text)
 	return err
 }
 
@@ -56,6 +62,8 @@ func (s *submitSettings) section() config.Section {
 			Value: config.Switch(&s.Adopt)},
 		{Name: "reread", Usage: "answer a stop, once: read the input that it names, even if that doubles rows",
 			Value: config.Switch(&s.Reread)},
+		{Name: "log-level", Usage: "log messages of `LEVEL` and above: debug, info, warn or error (default: info)",
+			Value: config.Func(s.setLogLevel)},
 	}}
 }
 

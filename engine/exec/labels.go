@@ -2,6 +2,7 @@ package exec
 
 import (
 	"context"
+	"log/slog"
 	"runtime/pprof"
 )
 
@@ -35,4 +36,18 @@ func (t *Task) unlabel() {
 	if t.Profile {
 		pprof.SetGoroutineLabels(t.Context)
 	}
+}
+
+// Logger returns Log with the name of an operator. It makes that only once, because user code may ask for it at each
+// record.
+func (t *Task) Logger(op *Operator) *slog.Logger {
+	log := t.loggers[op.ID]
+	if log == nil {
+		if t.loggers == nil {
+			t.loggers = map[int]*slog.Logger{}
+		}
+		log = t.Log.With("operator", op.String())
+		t.loggers[op.ID] = log
+	}
+	return log
 }

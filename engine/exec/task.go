@@ -134,7 +134,8 @@ type Task struct {
 	failure error   // of the last call of Run or Guard
 	run             // the state of the run in progress
 
-	counters               *counters // nil until the first Count
+	counters               *counters            // nil until the first Count
+	loggers                map[int]*slog.Logger // by node: see Logger
 	metrics                plan.Metrics
 	frequent               []plan.Frequent
 	folded                 []*plan.Folded

@@ -119,7 +119,7 @@ func jobOrder(j *state.Job) *api.JobOrder {
 	return &api.JobOrder{
 		Job: j.ID, Plugin: j.Code.Plugin, Program: j.Code.Program, Args: j.Args, Graph: api.GraphOf(j.Graph), Stages: api.StagesOf(j.Executed()),
 		MaxLineBytes: cmp.Or(j.Settings.MaxLineBytes, defaultMaxLine), MaxFailedRecords: int32(j.Settings.MaxFailedRecords),
-		Profile: j.Settings.Profile,
+		Profile: j.Settings.Profile, LogLevel: int32(j.Settings.LogLevel),
 	}
 }
 

@@ -81,6 +81,8 @@ type Settings struct {
 	Profile bool `json:"profile,omitempty"`
 	// Priority is from -MaxPriority to MaxPriority. Each step up doubles the job's share of the slots.
 	Priority int `json:"priority,omitempty"`
+	// LogLevel is the lowest slog.Level that the job's log keeps.
+	LogLevel int `json:"log_level,omitempty"`
 }
 
 // MaxPriority limits Settings.Priority.

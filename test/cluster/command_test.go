@@ -59,7 +59,7 @@ func TestDetach(t *testing.T) {
 	c.Complains(t, 4, `it continues`, "job", "wait", "--quiet", "--timeout", "300ms", id)
 
 	// The four splits that don't wait have logged one line each, and so have the others.
-	logged := regexp.MustCompile(`(?m)^` + id + `_0\.0_([0-7])_\d+\.\d+ INFO split .*number=([0-7])`)
+	logged := regexp.MustCompile(`(?m)^\d{4}-\d\d-\d\dT\S+ ` + id + `_0\.0_([0-7])_\d+\.\d+ INFO split .*number=([0-7])`)
 	harness.Eventually(t, "all tasks have logged", func() bool {
 		found := map[string]bool{}
 		for _, m := range logged.FindAllStringSubmatch(c.Run(t, 0, "job", "logs", id).Stdout, -1) {
@@ -111,5 +111,21 @@ func TestCountersOfFailedJob(t *testing.T) {
 	}
 	if counters := c.Job(t, id).Counters; counters["failures"] != 1 {
 		t.Errorf("the counters are %v", counters)
+	}
+}
+
+// TestLogLevel reads the log of a job as JSON, with and without its debug messages.
+func TestLogLevel(t *testing.T) {
+	t.Parallel()
+	c := sharedCluster(t)
+	for level, details := range map[string]int{"info": 0, "debug": 8} {
+		output := t.TempDir() + "/out"
+		id := c.Detach(t, "--single-attempts", "--log-level", level, plugin(t, "unruly"), "--output", output)
+		c.Run(t, 0, "job", "wait", "--quiet", id)
+		log := c.Run(t, 0, "job", "logs", "--follow", "--json", id).Stdout
+		typed := regexp.MustCompile(`"message":"split","attrs":\{"operator":"Process [^"]+","number":\d\}`)
+		if len(typed.FindAllString(log, -1)) != 8 || strings.Count(log, `"level":"DEBUG"`) != details {
+			t.Errorf("at the level %s, the log is\n%s", level, log)
+		}
 	}
 }

@@ -113,7 +113,8 @@ func (x *executor) start(m *api.StartAttempt) error {
 	}
 	r := &running{name: name, label: j.labelOf(name), log: x.newLog(name)}
 	spec := attempt.Spec{
-		Name: name, Task: *task, Producers: j.producers[task.Stage].of, Quarantined: omit, Log: slog.New(logtext.New(r.log.add)),
+		Name: name, Task: *task, Producers: j.producers[task.Stage].of, Quarantined: omit,
+		Log:          slog.New(logtext.New(slog.Level(j.GetLogLevel()), r.log.add)),
 		SteppedAside: func() {}, // the leader has already ordered the attempts that take its seat
 	}
 	j.running[name] = r

@@ -6,10 +6,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	"fletch/internal/base/text/logtext"
 	"fletch/internal/cluster/api"
 )
 
-// recordBytes is the longest text of a log record. The rest is cut off.
+// recordBytes is the longest text of a log record. The rest is cut off. Longer attributes are left out, because a part
+// of them would not be JSON.
 const recordBytes = 8 << 10
 
 // attemptLog receives what one attempt logs.
@@ -25,8 +27,8 @@ func (x *executor) newLog(attempt string) *attemptLog {
 
 // add adds a record. It never waits. If there is no room, the record is dropped, and the next one that finds room says
 // how many are missing.
-func (l *attemptLog) add(at time.Time, level slog.Level, text string) {
-	records := []*api.LogRecord{l.record(at, level, text)}
+func (l *attemptLog) add(r logtext.Record) {
+	records := []*api.LogRecord{l.record(r)}
 	dropped := l.dropped.Swap(0)
 	if dropped > 0 {
 		records = []*api.LogRecord{l.lost(dropped), records[0]}
@@ -43,13 +45,29 @@ func (l *attemptLog) end() {
 	}
 }
 
-func (l *attemptLog) record(at time.Time, level slog.Level, text string) *api.LogRecord {
+func (l *attemptLog) record(r logtext.Record) *api.LogRecord {
+	m := &api.LogRecord{
+		Attempt: l.attempt, TimeUnixNanos: r.Time.UnixNano(), Level: r.Level.String(),
+		Text: shortened(r.Text), Message: shortened(r.Message),
+	}
+	if len(r.Attrs) <= recordBytes {
+		m.Attrs = api.Text(r.Attrs)
+	}
+	return m
+}
+
+func shortened(text string) string {
 	if cut := len(text) - recordBytes; cut > 0 {
 		text = fmt.Sprintf("%s... (%d bytes more)", text[:recordBytes], cut)
 	}
-	return &api.LogRecord{Attempt: l.attempt, TimeUnixNanos: at.UnixNano(), Level: level.String(), Text: api.Text(text)}
+	return api.Text(text)
 }
 
 func (l *attemptLog) lost(dropped int64) *api.LogRecord {
-	return l.record(time.Now(), slog.LevelWarn, fmt.Sprintf("%d log records are missing here: the job logged faster than they could be sent", dropped))
+	return l.record(warningNow(fmt.Sprintf("%d log records are missing here: the job logged faster than they could be sent", dropped)))
+}
+
+// warningNow returns a record of the executor itself.
+func warningNow(text string) logtext.Record {
+	return logtext.Record{Time: time.Now(), Level: slog.LevelWarn, Message: text, Text: text}
 }

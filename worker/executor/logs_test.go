@@ -43,6 +43,9 @@ func TestLogs(t *testing.T) {
 		if r.Level != "WARN" || !strings.HasPrefix(r.Text, "seen it operator=") || !strings.HasSuffix(r.Text, want) || r.TimeUnixNanos < start.UnixNano() {
 			t.Errorf("the record is %v, want %q", r, want)
 		}
+		if r.Message != "seen it" || !strings.HasSuffix(r.Attrs, `,"g":{"a b":"c d"}}`) {
+			t.Errorf("the record is %v", r)
+		}
 	}
 }
 
@@ -51,7 +54,7 @@ func TestLogs(t *testing.T) {
 func TestLogFlood(t *testing.T) {
 	o := newOutbox()
 	l := &attemptLog{attempt: "a", out: o}
-	log := slog.New(logtext.New(l.add))
+	log := slog.New(logtext.New(slog.LevelInfo, l.add))
 	long := strings.Repeat("x", 2*recordBytes)
 	const n = 2000
 	for range n {
@@ -61,7 +64,7 @@ func TestLogFlood(t *testing.T) {
 	bytes := 0
 	for _, m := range queue {
 		r := m.GetLog()
-		bytes += len(r.Text)
+		bytes += len(r.Text) + len(r.Message)
 		if len(r.Text) > recordBytes+40 || !strings.HasSuffix(r.Text, "bytes more)") {
 			t.Fatalf("a record of %d bytes: ...%s", len(r.Text), r.Text[len(r.Text)-40:])
 		}

@@ -2,7 +2,6 @@ package executor
 
 import (
 	"context"
-	"log/slog"
 	"time"
 
 	"fletch/internal/cluster/api"
@@ -16,7 +15,7 @@ const putProfileTime = 20 * time.Second
 func (x *executor) startProfile() {
 	var err error
 	if x.stopProfile, err = attempt.StartProfile(); err != nil {
-		x.newLog("").add(time.Now(), slog.LevelWarn, err.Error())
+		x.newLog("").add(warningNow(err.Error()))
 	}
 }
 

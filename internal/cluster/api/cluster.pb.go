@@ -1286,6 +1286,7 @@ type Settings struct {
 	MaxFailedRecords int32                  `protobuf:"varint,6,opt,name=max_failed_records,json=maxFailedRecords,proto3" json:"max_failed_records,omitempty"` // how many records may be quarantined
 	Profile          bool                   `protobuf:"varint,7,opt,name=profile,proto3" json:"profile,omitempty"`                                             // executors record CPU profiles
 	Priority         int32                  `protobuf:"zigzag32,8,opt,name=priority,proto3" json:"priority,omitempty"`
+	LogLevel         int32                  `protobuf:"zigzag32,9,opt,name=log_level,json=logLevel,proto3" json:"log_level,omitempty"`                     // the lowest slog.Level that the job's log keeps
 	MaxFailedShare   float64                `protobuf:"fixed64,20,opt,name=max_failed_share,json=maxFailedShare,proto3" json:"max_failed_share,omitempty"` // of each input; max_failed_records then has its greatest value
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
@@ -1373,6 +1374,13 @@ func (x *Settings) GetProfile() bool {
 func (x *Settings) GetPriority() int32 {
 	if x != nil {
 		return x.Priority
+	}
+	return 0
+}
+
+func (x *Settings) GetLogLevel() int32 {
+	if x != nil {
+		return x.LogLevel
 	}
 	return 0
 }
@@ -2970,7 +2978,9 @@ type LogLine struct {
 	Attempt       string                 `protobuf:"bytes,2,opt,name=attempt,proto3" json:"attempt,omitempty"` // empty for what the executor itself printed
 	TimeUnixNanos int64                  `protobuf:"varint,3,opt,name=time_unix_nanos,json=timeUnixNanos,proto3" json:"time_unix_nanos,omitempty"`
 	Level         string                 `protobuf:"bytes,4,opt,name=level,proto3" json:"level,omitempty"`
-	Text          string                 `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
+	Text          string                 `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`       // the message, and the attributes as slog's text handler writes them
+	Message       string                 `protobuf:"bytes,6,opt,name=message,proto3" json:"message,omitempty"` // empty unless it was logged with slog
+	Attrs         string                 `protobuf:"bytes,7,opt,name=attrs,proto3" json:"attrs,omitempty"`     // a JSON object, as slog's JSON handler writes them; empty if there are none, or they are too long
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3036,6 +3046,20 @@ func (x *LogLine) GetLevel() string {
 func (x *LogLine) GetText() string {
 	if x != nil {
 		return x.Text
+	}
+	return ""
+}
+
+func (x *LogLine) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *LogLine) GetAttrs() string {
+	if x != nil {
+		return x.Attrs
 	}
 	return ""
 }
@@ -3973,7 +3997,7 @@ const file_fletch_v1_cluster_proto_rawDesc = "" +
 	"\bsettings\x18\x05 \x01(\v2\x13.fletch.v1.SettingsR\bsettings\x12\x12\n" +
 	"\x04user\x18\x06 \x01(\tR\x04user\x12\x18\n" +
 	"\aprogram\x18\a \x01(\tR\aprogram\x128\n" +
-	"\venvironment\x18\t \x01(\v2\x16.fletch.v1.EnvironmentR\venvironment\"\xcb\x02\n" +
+	"\venvironment\x18\t \x01(\v2\x16.fletch.v1.EnvironmentR\venvironment\"\xe8\x02\n" +
 	"\bSettings\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x01 \x01(\x05R\n" +
@@ -3984,7 +4008,8 @@ const file_fletch_v1_cluster_proto_rawDesc = "" +
 	"\x0fsingle_attempts\x18\x05 \x01(\bR\x0esingleAttempts\x12,\n" +
 	"\x12max_failed_records\x18\x06 \x01(\x05R\x10maxFailedRecords\x12\x18\n" +
 	"\aprofile\x18\a \x01(\bR\aprofile\x12\x1a\n" +
-	"\bpriority\x18\b \x01(\x11R\bpriority\x12(\n" +
+	"\bpriority\x18\b \x01(\x11R\bpriority\x12\x1b\n" +
+	"\tlog_level\x18\t \x01(\x11R\blogLevel\x12(\n" +
 	"\x10max_failed_share\x18\x14 \x01(\x01R\x0emaxFailedShare\"9\n" +
 	"\vSubmitReply\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
@@ -4129,13 +4154,15 @@ const file_fletch_v1_cluster_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05local\x18\x02 \x01(\bR\x05local\"\"\n" +
 	"\fJournalPiece\x12\x12\n" +
-	"\x04data\x18\x01 \x01(\fR\x04data\"\x8d\x01\n" +
+	"\x04data\x18\x01 \x01(\fR\x04data\"\xbd\x01\n" +
 	"\aLogLine\x12\x16\n" +
 	"\x06worker\x18\x01 \x01(\tR\x06worker\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\tR\aattempt\x12&\n" +
 	"\x0ftime_unix_nanos\x18\x03 \x01(\x03R\rtimeUnixNanos\x12\x14\n" +
 	"\x05level\x18\x04 \x01(\tR\x05level\x12\x12\n" +
-	"\x04text\x18\x05 \x01(\tR\x04text\"W\n" +
+	"\x04text\x18\x05 \x01(\tR\x04text\x12\x18\n" +
+	"\amessage\x18\x06 \x01(\tR\amessage\x12\x14\n" +
+	"\x05attrs\x18\a \x01(\tR\x05attrs\"W\n" +
 	"\x12DrainWorkerRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
 	"\n" +

@@ -625,6 +625,9 @@ type LogRecord struct {
 	TimeUnixNanos int64                  `protobuf:"varint,2,opt,name=time_unix_nanos,json=timeUnixNanos,proto3" json:"time_unix_nanos,omitempty"`
 	Level         string                 `protobuf:"bytes,3,opt,name=level,proto3" json:"level,omitempty"`
 	Text          string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
+	// As in LogLine:
+	Message       string `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
+	Attrs         string `protobuf:"bytes,6,opt,name=attrs,proto3" json:"attrs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -683,6 +686,20 @@ func (x *LogRecord) GetLevel() string {
 func (x *LogRecord) GetText() string {
 	if x != nil {
 		return x.Text
+	}
+	return ""
+}
+
+func (x *LogRecord) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *LogRecord) GetAttrs() string {
+	if x != nil {
+		return x.Attrs
 	}
 	return ""
 }
@@ -884,8 +901,9 @@ type Load struct {
 	// one of each counts, also after the secret has changed. Both are empty if the cluster has no secret.
 	Tickets       []string `protobuf:"bytes,13,rep,name=tickets,proto3" json:"tickets,omitempty"`
 	Servers       []string `protobuf:"bytes,14,rep,name=servers,proto3" json:"servers,omitempty"`
-	Profile       bool     `protobuf:"varint,15,opt,name=profile,proto3" json:"profile,omitempty"` // record a CPU profile
-	Preload       bool     `protobuf:"varint,16,opt,name=preload,proto3" json:"preload,omitempty"` // open the plugin even without stages
+	Profile       bool     `protobuf:"varint,15,opt,name=profile,proto3" json:"profile,omitempty"`                     // record a CPU profile
+	Preload       bool     `protobuf:"varint,16,opt,name=preload,proto3" json:"preload,omitempty"`                     // open the plugin even without stages
+	LogLevel      int32    `protobuf:"zigzag32,17,opt,name=log_level,json=logLevel,proto3" json:"log_level,omitempty"` // as in Settings
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1030,6 +1048,13 @@ func (x *Load) GetPreload() bool {
 		return x.Preload
 	}
 	return false
+}
+
+func (x *Load) GetLogLevel() int32 {
+	if x != nil {
+		return x.LogLevel
+	}
+	return 0
 }
 
 type SetLimits struct {
@@ -1635,12 +1660,14 @@ const file_fletch_v1_executor_proto_rawDesc = "" +
 	"\aattempt\x18\x01 \x01(\tR\aattempt\"5\n" +
 	"\x05Stack\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\tR\aattempt\x12\x12\n" +
-	"\x04text\x18\x02 \x01(\tR\x04text\"w\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\"\xa7\x01\n" +
 	"\tLogRecord\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\tR\aattempt\x12&\n" +
 	"\x0ftime_unix_nanos\x18\x02 \x01(\x03R\rtimeUnixNanos\x12\x14\n" +
 	"\x05level\x18\x03 \x01(\tR\x05level\x12\x12\n" +
-	"\x04text\x18\x04 \x01(\tR\x04text\"\x92\x03\n" +
+	"\x04text\x18\x04 \x01(\tR\x04text\x12\x18\n" +
+	"\amessage\x18\x05 \x01(\tR\amessage\x12\x14\n" +
+	"\x05attrs\x18\x06 \x01(\tR\x05attrs\"\x92\x03\n" +
 	"\fAgentMessage\x12%\n" +
 	"\x04load\x18\x01 \x01(\v2\x0f.fletch.v1.LoadH\x00R\x04load\x12.\n" +
 	"\x06limits\x18\x02 \x01(\v2\x14.fletch.v1.SetLimitsH\x00R\x06limits\x124\n" +
@@ -1650,7 +1677,7 @@ const file_fletch_v1_executor_proto_rawDesc = "" +
 	"\x06epochs\x18\x06 \x01(\v2\x11.fletch.v1.EpochsH\x00R\x06epochs\x12-\n" +
 	"\x05rates\x18\a \x01(\v2\x15.fletch.v1.RateGrantsH\x00R\x05rates\x12/\n" +
 	"\x05stack\x18\x14 \x01(\v2\x17.fletch.v1.StackRequestH\x00R\x05stackB\t\n" +
-	"\amessage\"\xe2\x03\n" +
+	"\amessage\"\xff\x03\n" +
 	"\x04Load\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x16\n" +
 	"\x06plugin\x18\x02 \x01(\tR\x06plugin\x12\x16\n" +
@@ -1668,7 +1695,8 @@ const file_fletch_v1_executor_proto_rawDesc = "" +
 	"\atickets\x18\r \x03(\tR\atickets\x12\x18\n" +
 	"\aservers\x18\x0e \x03(\tR\aservers\x12\x18\n" +
 	"\aprofile\x18\x0f \x01(\bR\aprofile\x12\x18\n" +
-	"\apreload\x18\x10 \x01(\bR\apreload\"\xa2\x01\n" +
+	"\apreload\x18\x10 \x01(\bR\apreload\x12\x1b\n" +
+	"\tlog_level\x18\x11 \x01(\x11R\blogLevel\"\xa2\x01\n" +
 	"\tSetLimits\x12!\n" +
 	"\fmemory_bytes\x18\x01 \x01(\x03R\vmemoryBytes\x12\x18\n" +
 	"\atickets\x18\x02 \x03(\tR\atickets\x12\x18\n" +

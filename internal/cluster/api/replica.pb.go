@@ -741,6 +741,7 @@ type ReplicatedSettings struct {
 	Profile          bool                   `protobuf:"varint,9,opt,name=profile,proto3" json:"profile,omitempty"`
 	Priority         int32                  `protobuf:"zigzag32,10,opt,name=priority,proto3" json:"priority,omitempty"`
 	MaxFailedShare   float64                `protobuf:"fixed64,11,opt,name=max_failed_share,json=maxFailedShare,proto3" json:"max_failed_share,omitempty"`
+	LogLevel         int32                  `protobuf:"zigzag32,12,opt,name=log_level,json=logLevel,proto3" json:"log_level,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -848,6 +849,13 @@ func (x *ReplicatedSettings) GetPriority() int32 {
 func (x *ReplicatedSettings) GetMaxFailedShare() float64 {
 	if x != nil {
 		return x.MaxFailedShare
+	}
+	return 0
+}
+
+func (x *ReplicatedSettings) GetLogLevel() int32 {
+	if x != nil {
+		return x.LogLevel
 	}
 	return 0
 }
@@ -4592,7 +4600,7 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\rstage_attempt\x18\x03 \x01(\x05R\fstageAttempt\x12\x12\n" +
 	"\x04task\x18\x04 \x01(\x05R\x04task\x12\x12\n" +
 	"\x04term\x18\x05 \x01(\x04R\x04term\x12\x16\n" +
-	"\x06number\x18\x06 \x01(\x04R\x06number\"\x93\x03\n" +
+	"\x06number\x18\x06 \x01(\x04R\x06number\"\xb0\x03\n" +
 	"\x12ReplicatedSettings\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x01 \x01(\x05R\n" +
@@ -4607,7 +4615,8 @@ const file_fletch_v1_replica_proto_rawDesc = "" +
 	"\aprofile\x18\t \x01(\bR\aprofile\x12\x1a\n" +
 	"\bpriority\x18\n" +
 	" \x01(\x11R\bpriority\x12(\n" +
-	"\x10max_failed_share\x18\v \x01(\x01R\x0emaxFailedShare\"\x94\x01\n" +
+	"\x10max_failed_share\x18\v \x01(\x01R\x0emaxFailedShare\x12\x1b\n" +
+	"\tlog_level\x18\f \x01(\x11R\blogLevel\"\x94\x01\n" +
 	"\x15ReplicatedEnvironment\x12\x1c\n" +
 	"\tvariables\x18\x01 \x03(\fR\tvariables\x12\x16\n" +
 	"\x06sealed\x18\x02 \x03(\fR\x06sealed\x12\x14\n" +

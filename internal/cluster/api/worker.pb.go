@@ -1027,8 +1027,9 @@ type JobOrder struct {
 	Environment      *Environment           `protobuf:"bytes,10,opt,name=environment,proto3" json:"environment,omitempty"` // unset if the job has none
 	Preload          bool                   `protobuf:"varint,11,opt,name=preload,proto3" json:"preload,omitempty"`        // tasks will probably follow, so the worker should open the plugin now
 	// To divide the worker's memory and disk:
-	User          string `protobuf:"bytes,12,opt,name=user,proto3" json:"user,omitempty"`      // state.Job.Owner
-	Weight        int32  `protobuf:"varint,13,opt,name=weight,proto3" json:"weight,omitempty"` // of the user
+	User          string `protobuf:"bytes,12,opt,name=user,proto3" json:"user,omitempty"`                            // state.Job.Owner
+	Weight        int32  `protobuf:"varint,13,opt,name=weight,proto3" json:"weight,omitempty"`                       // of the user
+	LogLevel      int32  `protobuf:"zigzag32,14,opt,name=log_level,json=logLevel,proto3" json:"log_level,omitempty"` // as in Settings
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1150,6 +1151,13 @@ func (x *JobOrder) GetUser() string {
 func (x *JobOrder) GetWeight() int32 {
 	if x != nil {
 		return x.Weight
+	}
+	return 0
+}
+
+func (x *JobOrder) GetLogLevel() int32 {
+	if x != nil {
+		return x.LogLevel
 	}
 	return 0
 }
@@ -1960,7 +1968,7 @@ const file_fletch_v1_worker_proto_rawDesc = "" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12)\n" +
 	"\x10heartbeat_millis\x18\x04 \x01(\x03R\x0fheartbeatMillis\x12%\n" +
-	"\x0esilence_millis\x18\x05 \x01(\x03R\rsilenceMillis\"\xa2\x03\n" +
+	"\x0esilence_millis\x18\x05 \x01(\x03R\rsilenceMillis\"\xbf\x03\n" +
 	"\bJobOrder\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x16\n" +
 	"\x06plugin\x18\x02 \x01(\tR\x06plugin\x12\x12\n" +
@@ -1975,7 +1983,8 @@ const file_fletch_v1_worker_proto_rawDesc = "" +
 	" \x01(\v2\x16.fletch.v1.EnvironmentR\venvironment\x12\x18\n" +
 	"\apreload\x18\v \x01(\bR\apreload\x12\x12\n" +
 	"\x04user\x18\f \x01(\tR\x04user\x12\x16\n" +
-	"\x06weight\x18\r \x01(\x05R\x06weight\"\x9c\x01\n" +
+	"\x06weight\x18\r \x01(\x05R\x06weight\x12\x1b\n" +
+	"\tlog_level\x18\x0e \x01(\x11R\blogLevel\"\x9c\x01\n" +
 	"\fStagingOrder\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12>\n" +
 	"\aoutputs\x18\x02 \x03(\v2$.fletch.v1.StagingOrder.OutputsEntryR\aoutputs\x1a:\n" +

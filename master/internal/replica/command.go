@@ -266,6 +266,7 @@ func settingsOf(s state.Settings) *api.ReplicatedSettings {
 		Partitions: narrow(s.Partitions), MaxRetryable: narrow(s.MaxRetryable), MaxUser: narrow(s.MaxUser), MaxLost: narrow(s.MaxLost),
 		MaxLineBytes: s.MaxLineBytes, DeadlineNanos: int64(s.Deadline), SingleAttempts: s.SingleAttempts,
 		MaxFailedRecords: narrow(s.MaxFailedRecords), MaxFailedShare: s.MaxFailedShare, Profile: s.Profile, Priority: narrow(s.Priority),
+		LogLevel: narrow(s.LogLevel),
 	}
 }
 
@@ -274,6 +275,7 @@ func settings(m *api.ReplicatedSettings) state.Settings {
 		Partitions: int(m.GetPartitions()), MaxRetryable: int(m.GetMaxRetryable()), MaxUser: int(m.GetMaxUser()), MaxLost: int(m.GetMaxLost()),
 		MaxLineBytes: m.GetMaxLineBytes(), Deadline: time.Duration(m.GetDeadlineNanos()), SingleAttempts: m.GetSingleAttempts(),
 		MaxFailedRecords: int(m.GetMaxFailedRecords()), MaxFailedShare: m.GetMaxFailedShare(), Profile: m.GetProfile(), Priority: int(m.GetPriority()),
+		LogLevel: int(m.GetLogLevel()),
 	}
 }
 

@@ -72,7 +72,7 @@ func newStream(t *exec.Task, op *exec.Operator, spec *Spec, f *Functions, to exe
 		return exec.Stream{Consume: func(exec.Vector) bool { return true }}
 	}
 	ctx, cancel := context.WithCancel(t.Context)
-	s := &stream{Spec: spec, task: t, op: op, f: f, in: spec.request, out: exec.NewOutput(t, op.ID, op.Out, to), log: t.Log.With("operator", op.String()), ctx: ctx}
+	s := &stream{Spec: spec, task: t, op: op, f: f, in: spec.request, out: exec.NewOutput(t, op.ID, op.Out, to), log: t.Logger(op), ctx: ctx}
 	if f != nil {
 		s.in = t.Program()[op.Inputs[0]].Out
 	}

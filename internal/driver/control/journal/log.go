@@ -16,17 +16,25 @@ type LogLine struct {
 	Attempt string `json:"attempt,omitempty"`
 	Level   string `json:"level"` // as slog names it; stdout or stderr for what was printed
 	Text    string `json:"text"`
+	// Message and Attrs are the parts of Text, if it was logged with slog: see logtext.Record.
+	Message string          `json:"message,omitempty"`
+	Attrs   json.RawMessage `json:"attrs,omitempty"`
 }
 
 const (
 	// MaxLogBytes is how much of a job's log a journal keeps.
 	MaxLogBytes = 4 << 20
 	maxLogText  = 64 << 10 // as workers keep
+	maxLogPart  = 16 << 10 // of the message and of the attributes; likewise
 )
 
 // Log appends a line of the job's log to dst.
 func Log(dst []byte, l LogLine) []byte {
 	l.Text = truncate.Marked(l.Text, maxLogText, " …")
+	l.Message = truncate.Marked(l.Message, maxLogPart, " …")
+	if len(l.Attrs) > maxLogPart || !json.Valid(l.Attrs) {
+		l.Attrs = nil
+	}
 	return line(dst, struct {
 		Event string `json:"event"`
 		LogLine

@@ -42,6 +42,16 @@ func Job(args []string) (*engine.Job, error) {
 				return err
 			}
 		}
+		if *do == "log" {
+			task.Logger().Debug("a detail")
+			task.Logger().WithGroup("line").Info("found", "bytes", len(line), "odd", true, "key", os.Getenv("KEY"))
+			task.Logger().Warn("a doubt")
+			return nil
+		}
+		if *do == "count" {
+			task.Add("bad lines", 1)
+			return errors.New("I have counted this line")
+		}
 		if *do == "warn" {
 			task.Warn("I do not like \x1b[2Jthis line")
 			return nil

@@ -70,6 +70,7 @@ func Job(args []string) (*engine.Job, error) {
 	digits := engine.Process(numbers, func(t *engine.Task, n int64, emit func(int64)) error {
 		if n%each == 0 {
 			t.Logger().Info("split", "number", n/each)
+			t.Logger().Debug("a detail")
 			if *wait != "" {
 				t.Add("splits", 1)
 			}
