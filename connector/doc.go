@@ -13,6 +13,7 @@
 //   - After Read or Write, the task gets 9 attempts, with pauses of 23 seconds in all.
 //   - Plan, Advance and Begin are retried for 3 seconds on a cluster, and not in one process. After a lost plan, Plan
 //     is retried for 2 minutes.
+//   - An error of Plan, Begin or Commit that is marked with [RolledBack] is retried for an hour.
 //   - Commit is retried for an hour on a cluster, or 5 minutes in one process. The job then fails, and reports that the
 //     output may be published. So it does after a panic in Commit, or a permanent error that follows an unknown
 //     outcome.

@@ -21,7 +21,8 @@
 // store.
 //
 // A job can select one of the worker's identities by name. AWS_PROFILE alone names a profile in the worker's files,
-// AWS_ROLE_ARN alone uses the worker's web identity, and AZURE_CLIENT_ID alone its workload or managed identity.
+// AWS_ROLE_ARN alone uses the worker's web identity, and AZURE_CLIENT_ID alone its workload or managed identity. A job
+// with its own AWS config file, credentials file or container credentials ignores the worker's ~/.aws.
 //
 // Secrets that would be sent verbatim to another server are withheld: the web identity if the job redirects STS
 // (AWS_ENDPOINT_URL does, AWS_ENDPOINT_URL_S3 does not), Azure's client secret if it sets AZURE_AUTHORITY_HOST, and the

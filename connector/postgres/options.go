@@ -68,7 +68,8 @@ func SplitBy(column string) ReadOption {
 }
 
 // Repeatable declares that a source with SplitBy has the same rows each time it is read. Without it, the job fails if
-// the server shows a reason for doubt, such as a volatile function or a foreign table.
+// the server shows a reason for doubt, such as a volatile function, a LIMIT over unordered parallel workers, or a
+// foreign table, which is outside the snapshot.
 func Repeatable() ReadOption {
 	return readOption(func(s *source) error {
 		s.repeatable = true

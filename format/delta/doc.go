@@ -10,7 +10,8 @@
 // arguments and main package. If it appears only in another package, import the store.
 //
 // A column that was added after a file was written is null in that file's rows, or has its default. A column of an
-// unknown type fails only the jobs that read it. A timestamp without a zone is read and written as UTC.
+// unknown type fails only the jobs that read it. A timestamp without a zone is read and written as UTC. A variant is
+// read into an any, or into a string as JSON.
 //
 // # Known bugs of other readers
 //

@@ -50,6 +50,7 @@ func target(name string, options []sink.Option) tablesink.Target {
 }
 
 // Create makes the table if it does not exist, with a column for each field. sink.By names its partition columns.
+// It never alters an existing table. It acts before any task runs, so a failed job leaves an empty table.
 func Create() sink.Option { return sink.Own(writeOp, tablesink.CreateOption) }
 
 // ReplacePartitions removes the earlier rows of each partition for which the job has a record.

@@ -7,7 +7,8 @@
 //
 // A table's URL, added columns and timestamps without a zone are treated as in package delta. Metadata may use Hadoop's
 // schemes, such as s3a:// and abfss://, and a % in it is always literal. A complete copy of a table is read from its
-// new location. Geometries are read as WKB bytes.
+// new location. Geometries are read as WKB bytes, and variants as in package delta. A job that reads a table twice
+// under one name gets the same snapshot. Strings compare by their bytes.
 //
 // # Known bugs of other readers
 //

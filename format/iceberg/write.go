@@ -50,6 +50,8 @@ func target(catalogURL, name string) tablesink.Target {
 //
 // The catalog chooses the table's location. If it refuses, as Glue does, the table's name is appended to the
 // namespace's location. So in Glue, create the database with a location first.
+//
+// It never alters an existing table. It acts before any task runs, so a failed job leaves an empty table.
 func Create() sink.Option { return sink.Own(writeOp, tablesink.CreateOption) }
 
 // ReplacePartitions removes the earlier rows of each partition for which the job has a record.

@@ -9,7 +9,8 @@
 // service principal in the environment, a workload identity, the machine's managed identity, or the user of az login. These need the role Storage
 // Blob Data Reader for inputs, and Storage Blob Data Contributor for outputs.
 //
-// Incomplete uploads cost money until Azure deletes them, after a week.
+// Incomplete uploads cost money until Azure deletes them, after a week. Listings are sequential, unlike long ones
+// on S3.
 package az
 
 import (

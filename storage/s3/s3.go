@@ -41,7 +41,8 @@
 // _fletch/state-*, because a late commit may name them.
 //
 // Long listings fetch later pages speculatively, which adds up to 50% plus 16 requests. A store that lists in byte
-// order must treat start-after as a position in that order.
+// order must treat start-after as a position in that order. Other stores and directory buckets are listed
+// sequentially.
 package s3
 
 import (

@@ -1,6 +1,6 @@
 // Package catalog is a client of Iceberg REST catalogs. Parse names a table, and Load returns its metadata and the options of its store.
 // Credentials that a catalog vends go to the stores through package catalogcreds, never to the caller. The package does not interpret the metadata.
-// docs/guide/tables.md#use-iceberg has the options and variables.
+// The comment of iceberg.Catalog has the options and variables.
 package catalog
 
 import (

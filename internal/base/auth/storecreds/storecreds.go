@@ -1,6 +1,6 @@
 // Package storecreds keeps a job's credentials for an object store apart from those of the process that starts it. Both are variables, and
 // the stores' libraries would combine them: they would send the job's key with the worker's session token, or prefer the worker's key to the
-// job's profile. docs/guide/stores.md has the rules.
+// job's profile. Package storage's comment has the rules.
 package storecreds
 
 import (
