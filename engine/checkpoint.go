@@ -48,13 +48,13 @@ import (
 //
 // # Incomplete checkpoints
 //
-// A checkpoint has one file, a piece, for each part. A resumed job keeps the intact pieces of an incomplete one,
-// except:
+// A checkpoint has one file, a piece, for each part. A resumed job keeps the intact pieces of an incomplete one, but
+// computes these again:
 //
-//   - none if the functions before the last shuffle give other records or another order, or if an earlier stage has
-//     quarantined a record;
-//   - not those of a task that has quarantined a record, or that has read JSON in which no record had a required field;
-//   - those with the answers of a Pipe or a pool only if their stage writes nothing else, broadcasts nothing, and gets
+//   - all pieces, if the functions before the last shuffle give other records or another order, or if an earlier stage
+//     has quarantined a record;
+//   - those of a task that has quarantined a record, or that has read JSON in which no record had a required field;
+//   - those with the answers of a Pipe or a pool, unless their stage writes nothing else, broadcasts nothing, and gets
 //     the same input in every run.
 func Checkpoint[T any](in Dataset[T], name, version string) Dataset[T] {
 	out := in.d.forward("Checkpoint", reflect.TypeFor[T]())

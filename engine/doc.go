@@ -72,6 +72,9 @@
 // The engine does not count what functions keep. A string in a record is a view of its whole batch, so a function that keeps a few strings of
 // many batches, outside of its results and accumulators, should copy them with strings.Clone.
 //
+// A function should also clone a small part of a large value before it returns or keeps that part, if the function has
+// allocated the value, or if the previous one has returned it behind a pointer, or in a map or a slice.
+//
 // # Mistakes
 //
 // A misused operator still returns a dataset. Job.Err reports the mistake with the file and line of the call.

@@ -57,6 +57,9 @@ import (
 //   - Inputs that share a Map or a Filter can't filter each other, and are all stored. Give each its own Read and
 //     function.
 //   - In the body of Iterate, the inputs don't filter each other. Join the constant ones before the loop.
+//
+// --explain shows only the stages that run if each input can be broadcast, which it is up to 16 MiB, or up to 64 MiB if
+// the other side is estimated at twice that. fletch job explain shows the stages that did run.
 func JoinAll[T any](inputs func(result *T) []Input) Dataset[T] {
 	placeholder := field.Placeholders(reflect.TypeFor[T]())[0]
 	var list []Input

@@ -16,8 +16,8 @@
 // in the records that were read, without those that a reader's condition skips.
 //
 // The job quarantines the record that the stage has read, such as a line, and omits all that any operator would derive
-// from it. The exception is a Broadcast, MapWith or FilterWith that reads its input again after calls may have begun,
-// or whose input comes from a Pipe, a sum of floats or another order-dependent operator. What the first pass has
+// from it. The exception is a Lookup, Broadcast, MapWith or FilterWith that reads its input again after calls may have
+// begun, or whose input comes from a Pipe, a sum of floats or another order-dependent operator. What the first pass has
 // derived from the record is then kept.
 //
 // Of several equal records, only those that fail are quarantined. Records that differ only as 0 and -0, or as nil and

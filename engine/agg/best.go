@@ -26,7 +26,7 @@ func Bottom[V any, B Ordered](into *[]V, of *V, by *B, n int) Column {
 }
 
 // Top is MaxBy for the n greatest, in decreasing order: agg.Top(&r.Films, &f.Title, &f.Stars, 3). Ties keep the order of the input. To order by
-// several fields, use engine.GroupSorted.
+// several fields, use engine.GroupSorted. n is at most 10,000.
 func Top[V any, B Ordered](into *[]V, of *V, by *B, n int) Column {
 	return first("Top", into, of, by, n, true, false)
 }

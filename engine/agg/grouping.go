@@ -26,7 +26,7 @@ func Rollup(keys ...Column) Column {
 // agg.Key(&r.City.Value, &s.City). Grouping tells the sets apart in any case.
 //
 // The input is read once, and each set is folded from the results of a finer one. But with quantiles, MinBy, MaxBy, Top, Bottom
-// or Fold, each set aggregates all records.
+// or Fold, each set aggregates all records. There may be up to 64 sets.
 func GroupingSets(sets ...Columns) Column {
 	c := Column{Name: "GroupingSets", Sets: sets}
 	if len(sets) == 0 {

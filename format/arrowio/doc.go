@@ -26,7 +26,7 @@
 // an error. The columns of a file without rows do not matter.
 //
 // A decimal of 39 digits is a failed record, unless its field is a string. Bytes of variable length need a slice or a
-// string, not an array.
+// string, not an array. A UUID is read only as bytes.
 //
 // No field reads unions, intervals, run-end encoded columns, list views or the Int128 and UInt128 of Polars. The other columns of such a file
 // can be read.

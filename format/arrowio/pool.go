@@ -43,6 +43,7 @@ type Program struct {
 	// BatchRows is the number of records in a batch. A batch ends early at 8 MiB, and at the end of a part. Default: 64.
 	BatchRows int
 	// Timeout is how long the answer to a batch may take. Before a process first reads its input, it has an hour. Default: 10 minutes.
+	// A worker's --stuck-after applies to neither wait.
 	Timeout time.Duration
 	// Version names what the command does not show, such as the model's revision. Checkpoints of another version are not resumed.
 	Version string

@@ -34,6 +34,8 @@ func Decompress() Option { return source.Own(func(o *options) { o.decompress = t
 // members is held in memory. Names that are not UTF-8 come from the Unicode Path field, or are decoded as code page
 // 437. If a backslash may be half of a character, as in Shift JIS, and makes a glob miss a member, the archive fails.
 //
+// Backslashes in the names of a zip archive become slashes, so "*.csv" skips in\a.csv. Hidden members are read.
+//
 // To avoid links, write the archive with tar --dereference --hard-dereference, or with zip without -y.
 func Members(globs ...string) Option {
 	return source.Own(func(o *options) {

@@ -30,6 +30,9 @@
 // VARIANT, shredded or not, members are sorted by name. Its dates, times, UUIDs, NaN and infinities become strings, and
 // its binary values base64.
 //
+// A DECIMAL of 16 bytes that declares at most 38 digits is not checked against a field with the same places, so a value
+// of 39 digits is read too.
+//
 // If the footer says that Spark or Hive wrote dates or timestamps in their legacy calendar, they are rebased as these
 // programs do it. That changes dates before 15 October 1582, and timestamps with a zone before 1900. Timestamps are
 // rebased in the footer's zone, or else in UTC. If the machine does not know that zone, the job fails at the first

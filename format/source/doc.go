@@ -29,6 +29,10 @@
 // in an engine.Date. __HIVE_DEFAULT_PARTITION__ is null, which needs an Optional, except that a plain string gets "".
 // An empty value and DuckDB's NULL are null too, but a string keeps their text.
 //
+// # Line ends
+//
+// A line ends with \n or \r\n. A \r alone ends a line only if the first 32 KiB of the file have no \n.
+//
 // # Files that are being written
 //
 // A complete file may lack its final newline. So for such a file on a disk, unless it is compressed, a task looks for

@@ -54,6 +54,8 @@ func Also(patterns ...string) Option {
 //
 // Comparisons follow the type of the column's field. A value of the wrong kind, such as day=unknown for a date, matches
 // only !=. The option also works for text and whole files, whose records have no such columns.
+//
+// Conditions see stored values. For a field with a codec, or an enum that is read with [Natural], pass the stored form.
 func InDirectories(column, comparison string, values ...any) Option {
 	return func(o *options) {
 		t, err := where.Parse(column, comparison, values)
