@@ -29,5 +29,9 @@ func (in dataset) toStdout(typ reflect.Type, sink anySink) {
 	out.require(sink.Location.FileBytes == 0, advice, "FileSize")
 	out.require(sink.Location.FileRows == 0, advice, "FileRows")
 	out.require(sink.Location.Files == 0, advice, "Files")
-	out.require(sink.Location.Mode != plan.Append, advice, "Append")
+	if sink.Location.ReplacesPartitions {
+		out.require(false, advice, "ReplacePartitions")
+	} else {
+		out.require(sink.Location.Mode != plan.Append, advice, "Append")
+	}
 }

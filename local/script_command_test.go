@@ -62,7 +62,7 @@ func (c command) run() (said string, _ error) {
 	config := local.Config{
 		Parallelism: 1, Log: slog.New(slog.DiscardHandler), RunID: strings.TrimPrefix(c.name, "-"),
 		Redo: c.has("redo"), Rebuild: c.has("rebuild"), Adopt: c.has("adopt"), Reread: c.has("reread"),
-		KeepCheckpoints: c.has("checkpoint"), Resume: c.has("checkpoint"),
+		KeepCheckpoints: c.has("checkpoint"), Resume: c.has("checkpoint"), Overwrite: c.has("overwrite"),
 	}
 	if c.has("step") {
 		config.MaxNewFiles = 1
@@ -130,6 +130,8 @@ func (c command) read(job *engine.Job) engine.Dataset[string] {
 		return wordsIn(delta.Read[wordRow](job, in))
 	case c.places[0] == "table":
 		return wordsIn(delta.Read[wordRow](job, in, delta.OnlyNewRows()))
+	case c.has("all") && c.has("csv"):
+		return wordsIn(csvio.Read[wordRow](job, in))
 	case c.has("all"):
 		return textio.Read(job, in)
 	case c.has("csv"):
@@ -156,13 +158,14 @@ func (c command) process(_ *engine.Task, line string, emit func(string)) error {
 	return nil
 }
 
+type initialRow struct {
+	Word    string `fletch:"word"`
+	Initial string `fletch:"initial"`
+}
+
 // write appends to a directory, unless the name of the output says otherwise.
 func (c command) write(lines engine.Dataset[string], output string) {
-	type row struct {
-		Word    string `fletch:"word"`
-		Initial string `fletch:"initial"`
-	}
-	rowOf := func(line string) row { return row{line, line[:1]} }
+	rowOf := func(line string) initialRow { return initialRow{line, line[:1]} }
 	switch out := c.locate(output); {
 	case output == "db":
 		c.db.write(lines, output)
@@ -170,6 +173,8 @@ func (c command) write(lines engine.Dataset[string], output string) {
 		delta.Write(engine.Map(lines, rowOf), out, delta.Create())
 	case output == "partitions":
 		delta.Write(engine.Map(lines, rowOf), out, delta.Create(), sink.By("initial"), delta.ReplacePartitions())
+	case output == "initials":
+		csvio.WriteWith(engine.Map(lines, rowOf), out, c.partitionOptions()...)
 	case strings.Contains(output, "created"):
 		textio.Write(lines, out)
 	case output == "rowwise":
@@ -181,6 +186,30 @@ func (c command) write(lines engine.Dataset[string], output string) {
 	default:
 		textio.WriteWith(lines, out, sink.Append())
 	}
+}
+
+// partitionOptions replaces partitions by initial, unless the command says otherwise.
+func (c command) partitionOptions() []sink.Option {
+	by, mode := sink.By("initial"), sink.ReplacePartitions()
+	switch {
+	case c.has("by-word"):
+		by = sink.By("word")
+	case c.has("by-nothing"):
+		by = sink.By()
+	case c.has("append"):
+		mode = sink.Append()
+	case c.has("whole"):
+		mode = sink.Replace()
+	}
+	options := []sink.Option{by, mode}
+	for word, extra := range map[string]sink.Option{
+		"gzip": sink.Gzip(), "manifest": sink.CommitByManifest(), "replace": sink.Replace(),
+	} {
+		if c.has(word) {
+			options = append(options, extra)
+		}
+	}
+	return options
 }
 
 func (s *script) readQueue(job *engine.Job) engine.Dataset[string] {

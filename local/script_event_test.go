@@ -15,6 +15,7 @@ import (
 
 	"fletch/connector"
 	"fletch/engine"
+	"fletch/format/csvio"
 	"fletch/format/sink"
 	"fletch/format/textio"
 	"fletch/internal/base/files/consumed"
@@ -89,6 +90,16 @@ func (s *script) fileEvent(verb, path string, words []string) error {
 		return err
 	case "drop-ledger": // OUTPUT FILE...
 		return s.dropLedger(path, words)
+	case "compact-initials":
+		job := engine.NewJob("compact")
+		csvio.WriteWith(csvio.Read[initialRow](job, path), path, sink.By("initial"), sink.Replace(), sink.CopyOf(path))
+		_, err := local.Run(s.t.Context(), job, local.Config{Parallelism: 1})
+		return err
+	case "counts": // OUTPUT ROWS: those of its manifest
+		if m := manifest.Parse(must(os.ReadFile(path + "/_SUCCESS"))); fmt.Sprint(m.Rows) != words[0] {
+			return fmt.Errorf("the manifest counts %d rows", m.Rows)
+		}
+		return nil
 	case "pad-runs": // OUTPUT COUNT
 		return padRuns(path, must(strconv.Atoi(words[0])))
 	case "OPTIMIZE", "DELETE", "VACUUM":

@@ -9,6 +9,7 @@ import (
 
 	"fletch/engine"
 	"fletch/fault"
+	"fletch/format/csvio"
 	"fletch/format/delta"
 	option "fletch/format/source"
 	"fletch/local"
@@ -125,6 +126,12 @@ func (s *script) expectRows(output string, want []string) {
 	case "table", "partitions":
 		read := func(job *engine.Job, name string, _ option.Option) engine.Dataset[string] {
 			return wordsIn(delta.Read[wordRow](job, name))
+		}
+		c := copyWords(s.t, read, s.path(output), nil, local.Config{Parallelism: 1})
+		rows = must(c.words, c.err)
+	case "initials":
+		read := func(job *engine.Job, name string, _ option.Option) engine.Dataset[string] {
+			return wordsIn(csvio.Read[wordRow](job, name))
 		}
 		c := copyWords(s.t, read, s.path(output), nil, local.Config{Parallelism: 1})
 		rows = must(c.words, c.err)

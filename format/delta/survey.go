@@ -125,8 +125,8 @@ func (h head) Review(ctx context.Context, mode tablesink.Mode) (string, error) {
 		return h.log.store.Root + ": " + s.times.contradiction(writeZone), nil
 	case h.zone != nil:
 	case replaces && s.doubted != nil:
-		return "", table.Errorf("%s, so %s could remove the wrong rows: add %s",
-			s.times.explain(s.doubted), tablesink.PartitionsOption, advice)
+		return "", table.Errorf("%s, so ReplacePartitions() could remove the wrong rows: add %s",
+			s.times.explain(s.doubted), advice)
 	case s.wantsLocalTimes():
 		return "", table.Errorf("the table's partition values are in a local time whose zone it does not record, "+
 			"so Spark's dynamic overwrite would miss the new rows: add %s", advice)

@@ -53,8 +53,8 @@ func target(name string, options []sink.Option) tablesink.Target {
 // It never alters an existing table. It acts before any task runs, so a failed job leaves an empty table.
 func Create() sink.Option { return sink.Own(writeOp, tablesink.CreateOption) }
 
-// ReplacePartitions removes the earlier rows of each partition for which the job has a record.
-func ReplacePartitions() sink.Option { return sink.Own(writeOp, tablesink.PartitionsOption) }
+// ReplacePartitions is [sink.ReplacePartitions].
+func ReplacePartitions() sink.Option { return sink.ReplacePartitions() }
 
 // WriteZone is ReadZone for Write, which fails without it if Spark writes the table's partition values in local time.
 // New values are written in that time too, so that Spark's dynamic overwrite finds them. delta-rs and other engines

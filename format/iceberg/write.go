@@ -54,5 +54,5 @@ func target(catalogURL, name string) tablesink.Target {
 // It never alters an existing table. It acts before any task runs, so a failed job leaves an empty table.
 func Create() sink.Option { return sink.Own(writeOp, tablesink.CreateOption) }
 
-// ReplacePartitions removes the earlier rows of each partition for which the job has a record.
-func ReplacePartitions() sink.Option { return sink.Own(writeOp, tablesink.PartitionsOption) }
+// ReplacePartitions is [sink.ReplacePartitions].
+func ReplacePartitions() sink.Option { return sink.ReplacePartitions() }

@@ -28,6 +28,7 @@ type options struct {
 	files        int
 	copyOf       string
 	byManifest   bool
+	partitions   bool // ReplacePartitions
 	err          error
 }
 
@@ -48,6 +49,15 @@ func Replace() Option { return exists(plan.Replace) }
 //
 // On a file system, it swaps two directories atomically. NFS can't do that, so add [CommitByManifest] there.
 func Append() Option { return exists(plan.Append) }
+
+// ReplacePartitions atomically replaces each partition for which the job has a record, and keeps all others, even with
+// --overwrite. So a partition whose new result is empty keeps its old rows. It works for tables, and for directories
+// with [By]. The job can't read only what is new. A late retry spares the partitions that a later run has replaced.
+//
+// A directory is committed as with [Append], and keeps its format, its columns and its quarantined records. The job
+// can't read it. A replaced partition loses the parts of Fletch and of Spark. If it has another data file, or another
+// program has spelled its name differently, as in month=01 for month=1, the job fails and changes nothing.
+func ReplacePartitions() Option { return func(o *options) { o.partitions = true } }
 
 func exists(mode plan.Mode) Option {
 	return func(o *options) {
@@ -127,9 +137,13 @@ func Files(n int) Option {
 	}
 }
 
-// conflict returns an error if options contradict each other about where files end.
+// conflict returns an error if options contradict each other.
 func (o *options) conflict() error {
 	switch {
+	case o.partitions && o.mode != plan.Create:
+		return errors.New("give only one of sink.Append, sink.Replace and sink.ReplacePartitions")
+	case o.partitions && o.copyOf != "":
+		return errors.New("sink.CopyOf copies a whole output: give it sink.Replace instead of sink.ReplacePartitions")
 	case o.size > 0 && o.rows > 0, o.files > 0 && (o.size > 0 || o.rows > 0):
 		return errors.New("give only one of sink.FileSize, sink.FileRows and sink.Files")
 	case o.files > 0 && len(o.by) > 0:
@@ -226,6 +240,10 @@ func Apply[T any](s engine.Sink[T], set ...Option) engine.Sink[T] {
 	}
 	s.Location.Mode, s.Location.By, s.Location.CopyOf = o.mode, o.by, o.copyOf
 	s.Location.ByManifest = o.byManifest
+	if o.partitions {
+		s.Location.Mode = plan.Append
+		s.Location.ReplacesPartitions = true
+	}
 	s.Location.FileBytes, s.Location.FileRows, s.Location.Files = o.size, o.rows, o.files
 	if o.pack == nil {
 		return s

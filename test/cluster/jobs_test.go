@@ -28,6 +28,7 @@ var packages = map[string]string{
 	"careless":      "testdata/jobs/careless",
 	"catalog":       "testdata/jobs/catalog",
 	"connected":     "testdata/jobs/connected",
+	"daily":         "testdata/jobs/daily",
 	"declared":      "testdata/jobs/declared",
 	"fickle":        "testdata/jobs/fickle",
 	"formats":       "testdata/jobs/formats",

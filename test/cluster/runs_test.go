@@ -193,6 +193,26 @@ func TestFinishRun(t *testing.T) {
 }
 
 // TestRepairRuns redoes a run, abandons one that is half committed, and rebuilds the outputs.
+func TestReplacePartitions(t *testing.T) {
+	t.Parallel()
+	c, out := sharedCluster(t), t.TempDir()+"/out"
+	c.Run(t, 0, "submit", plugin(t, "daily"), out, "1:rain", "2:rain")
+	c.Run(t, 0, "submit", "--overwrite", "--id", "fix", plugin(t, "daily"), out, "2:sun", "3:sun")
+	c.Run(t, 0, "submit", plugin(t, "daily"), out, "3:snow")
+	c.Run(t, 0, "submit", "--id", "fix", "--redo", plugin(t, "daily"), out, "2:sun", "3:sun")
+	parts, err := filepath.Glob(out + "/*/part-*")
+	harness.Must(t, err)
+	var got []string
+	for _, part := range parts {
+		text, err := os.ReadFile(part)
+		harness.Must(t, err)
+		got = append(got, strings.Fields(string(text))[1:]...)
+	}
+	if want := []string{"rain", "sun", "snow"}; !slices.Equal(got, want) {
+		t.Errorf("the days have %q, want %q", got, want)
+	}
+}
+
 func TestRepairRuns(t *testing.T) {
 	t.Parallel()
 	c, n := sharedCluster(t), newNightly(t)

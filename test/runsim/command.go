@@ -230,7 +230,8 @@ func (w *world) describe(c *command, j *job) oracle.Command {
 		d.Selects = func(oracle.Record) bool { return false }
 	}
 	for _, o := range j.outputs {
-		isByRegion := slices.Contains(tableKinds, o.kind) && w.setup.Has("partitioned")
+		isByRegion := slices.Contains(tableKinds, o.kind) && w.setup.Has("partitioned") ||
+			slices.Contains(directoryKinds, o.kind) && replacesDirectoryPartitions(w.setup)
 		d.ReplacesAll[o.name] = j.replaces && !isByRegion
 	}
 	return d

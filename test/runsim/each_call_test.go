@@ -22,7 +22,8 @@ func TestEachCall(t *testing.T) {
 		"unnamed dir", "unnamed store", "unnamed store db dir",
 		"daily checkpoint partitioned dir db", "daily fresh dir store",
 		"replace store dir", "replace unnamed store", "replace table db",
-		"manifest", "replace unnamed partitioned manifest", "daily fresh manifest db",
+		"manifest", "replace unnamed partitioned whole manifest", "daily fresh manifest db",
+		"replace partitioned dir store", "replace unnamed partitioned manifest",
 	}
 	// FAULT hits the commit that creates the outputs, or a later one.
 	stories := map[string]string{

@@ -59,13 +59,13 @@ func init() { // the functions refer to the map
 
 		// Jobs.
 		mainJob:       ordinary(jobVerb(nil, "yesterday")),
-		secondJob:     ordinary(jobVerb(readsOneInbox)),  // appends files of its own to the same outputs
-		siblingJob:    jobVerb(readsOneInbox),            // appends other rows of the same files
-		downstreamJob: ordinary(jobVerb(appendsInPlace)), // copies what is new in the first output to the mart
-		load:          jobVerb(readsOneInbox, "named"),   // the main job appends all input
-		refresh:       jobVerb(readsOneInbox, "named"),   // it replaces the outputs with all input
+		secondJob:     ordinary(jobVerb(readsOneInbox)), // appends files of its own to the same outputs
+		siblingJob:    jobVerb(readsOneInbox),           // appends other rows of the same files
+		downstreamJob: ordinary(jobVerb(keepsOldParts)), // copies what is new in the first output to the mart
+		load:          jobVerb(readsOneInbox, "named"),  // the main job appends all input
+		refresh:       jobVerb(readsOneInbox, "named"),  // it replaces the outputs with all input
 		compactJob: ordinary(verb{ // with narrow, its struct lacks a column
-			play: (*world).run, starts: true, applies: appendsInPlace, outputs: directoryKinds,
+			play: (*world).run, starts: true, applies: keepsOldParts, outputs: directoryKinds,
 			options: []string{"narrow"},
 		}),
 		"finish":    ordinary(verb{play: (*world).finish, options: []string{"remedy"}}),
@@ -105,7 +105,7 @@ func init() { // the functions refer to the map
 		"truncate": ordinary(verb{play: maintenance((*world).truncate), outputs: insertKinds}),
 		"insert":   ordinary(verb{play: maintenance((*world).insert), outputs: insertKinds}),
 		"optimize": ordinary(verb{play: (*world).optimize, outputs: tableKinds}),
-		"meddle":   {play: (*world).meddle, outputs: directoryKinds, applies: appendsInPlace},
+		"meddle":   {play: (*world).meddle, outputs: directoryKinds, applies: keepsOldParts},
 
 		// The code and the arguments. With "stamped", another command has other outputs, and so is another run.
 		"deploy":   ordinary(verb{play: (*world).deploy, options: []string{"drops-some", "drops-all"}}),

@@ -90,7 +90,8 @@ func (g *generator) draw() {
 		usual = slices.DeleteFunc(usual, func(name string) bool {
 			movesInStore := setup.Has("remote-input") && (name == "archive" || name == "remount")
 			hindersRedo := g.repairs && slices.Contains(obstaclesToRedos, name)
-			return movesInStore || hindersRedo || name == "argument" && !setup.Has("declared")
+			readsReplaced := name == downstreamJob && setup.Has("replace")
+			return movesInStore || hindersRedo || readsReplaced || name == "argument" && !setup.Has("declared")
 		})
 		options = slices.DeleteFunc(options, isUnusual)
 	}

@@ -190,7 +190,7 @@ func (j *job) write(rows engine.Dataset[backend.Row], o *output, call backend.Ca
 	case backend.Table:
 		options := []sink.Option{delta.Create(), sink.By("region")}
 		if j.replaces && j.setup.Has("partitioned") {
-			options = append(options, delta.ReplacePartitions())
+			options = append(options, sink.ReplacePartitions())
 		} else if j.replaces {
 			options = append(options, sink.Replace())
 		}
@@ -222,6 +222,8 @@ func writeDirectory[T any](j *job, rows engine.Dataset[T], o *output) {
 	switch {
 	case j.name == compactJob:
 		options = append(options, sink.Replace(), sink.CopyOf(dir))
+	case j.replaces && replacesDirectoryPartitions(j.setup):
+		options = append(options, sink.ReplacePartitions())
 	case j.replaces:
 		options = append(options, sink.Replace())
 	case j.setup.Has("stamped"):

@@ -42,8 +42,9 @@ var traits = []trait{
 	{"resume", 3, has("unnamed")},                     // a retry has --resume
 	{"state-dir", 5, nil},                             // there is --checkpoints
 	{"checkpoint", 5, nil},
-	{"partitioned", 4, nil}, // sink.By, and ReplacePartitions
-	{"shuffle", 6, nil},     // two tasks write
+	{"partitioned", 4, nil},          // sink.By, and ReplacePartitions
+	{"whole", 4, has("partitioned")}, // but directories are replaced as a whole
+	{"shuffle", 6, nil},              // two tasks write
 	{"remote-input", 3, nil},
 	{"output-args", 2, nil}, // the arguments name the outputs
 }
@@ -88,7 +89,14 @@ var (
 	appendsInPlace = lacks("replace", "fresh")
 	appendsBlindly = both(both(has("daily"), has("unnamed")), lacks("replace")) // a retry looks like a new run
 	appendsByName  = both(has("daily"), lacks("replace", "unnamed"))
+
+	replacesDirectoryPartitions = both(has("partitioned"), lacks("whole"))
 )
+
+// keepsOldParts reports whether a run may leave parts of earlier ones in a directory.
+func keepsOldParts(setup script.Event) bool {
+	return appendsInPlace(setup) || setup.Has("replace") && replacesDirectoryPartitions(setup)
+}
 
 // findsCopies reports whether all runs of a pipeline must notice a file that is delivered again.
 func findsCopies(setup script.Event) bool {

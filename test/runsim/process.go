@@ -123,7 +123,7 @@ func (w *world) noteConflicts(c *command) {
 	case c.job == secondJob:
 		w.unusualIf(w.isRepairing(), secondJob) // its commit may outdate what that has staged
 	case c.job == downstreamJob:
-		w.unusualIf(w.happened(obstaclesToReaders...), downstreamJob)
+		w.unusualIf(w.setup.Has("replace") || w.happened(obstaclesToReaders...), downstreamJob)
 	case c.job == compactJob:
 		lags := len(w.pipeline.mart.rows()) < len(w.outputs[0].rows()) || w.isUnfinished(downstreamJob)
 		w.unusualIf(w.happened(downstreamJob) && lags || w.isRepairing(), compactJob)

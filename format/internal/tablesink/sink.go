@@ -20,11 +20,8 @@ import (
 	"fletch/internal/base/plan"
 )
 
-// The names of the options that both formats have, for sink.Own.
-const (
-	CreateOption     = "Create()"
-	PartitionsOption = "ReplacePartitions()"
-)
+// CreateOption is the name of an option that both formats have, for sink.Own.
+const CreateOption = "Create()"
 
 const defaultFileBytes = 256 << 20
 
@@ -72,7 +69,7 @@ func (d *declaration) declare(typ reflect.Type, to Target, set []options.Option)
 	out.Location = plan.Location{Path: to.Name, Table: true, Suffix: plan.TableSuffix}
 	d.create, d.by, d.fileBytes = options.Has(to.Op, CreateOption, set...), given.By, cmp.Or(given.FileBytes, defaultFileBytes)
 	var mistake error
-	switch partitions := options.Has(to.Op, PartitionsOption, set...); {
+	switch {
 	case to.Name == plan.Stdio:
 		mistake = errors.New("a table can't be written to standard output: name its directory")
 	case typ.Kind() == reflect.Map || typ.Kind() == reflect.Interface:
@@ -81,9 +78,7 @@ func (d *declaration) declare(typ reflect.Type, to Target, set []options.Option)
 		mistake = errors.New("the files of a table are cut by size: replace sink.FileRows or sink.Files by sink.FileSize")
 	case given.CopyOf != "":
 		mistake = errors.New("a table keeps its positions when it is replaced: leave out sink.CopyOf")
-	case partitions && given.Mode != plan.Create:
-		mistake = errors.New("give only one of sink.Append, sink.Replace and ReplacePartitions")
-	case partitions:
+	case given.ReplacesPartitions:
 		d.mode = ReplacePartitions
 	case given.Mode == plan.Replace:
 		d.mode = Replace
@@ -151,8 +146,8 @@ func (s *sink) steps() *exec.Connector {
 // checkMode returns an error if the sink would remove rows that the job needs.
 func (s *sink) checkMode() error {
 	if s.mode == ReplacePartitions && s.graph.OnlyNew() {
-		return table.Errorf("the job reads only what is new, so %s would remove the rows of earlier runs: "+
-			"append instead", PartitionsOption)
+		return table.Errorf("the job reads only what is new, so ReplacePartitions() would remove the rows of " +
+			"earlier runs: append instead")
 	}
 	return s.checkNames()
 }
@@ -195,8 +190,8 @@ func (s *sink) check(d *Definition) error {
 	case len(given) > 0 && !slices.Equal(d.by(given), has):
 		return table.Errorf("the table is partitioned by %q, not by %q: leave out sink.By, correct it, or write to a new table", has, s.by)
 	case s.mode == ReplacePartitions && len(has) == 0:
-		return table.Errorf("the table has no partitions, so %s would remove all its rows: partition a new table with sink.By, "+
-			"or use sink.Replace() if each run should replace the whole table", PartitionsOption)
+		return table.Errorf("the table has no partitions, so ReplacePartitions() would remove all its rows: partition " +
+			"a new table with sink.By, or use sink.Replace() if each run should replace the whole table")
 	}
 	_, _, err = s.bind(d)
 	return err

@@ -27,6 +27,6 @@ const (
 type Written struct {
 	Name string `json:"name"` // relative to the output, or to a table's directory of data
 	Rows int64  `json:"rows"`
-	// Replaces names the partition of a table whose earlier rows the commit removes, if it replaces partitions.
+	// Replaces names the partition whose earlier rows the commit removes, if it replaces partitions.
 	Replaces string `json:"replaces,omitempty"`
 }

@@ -15,6 +15,8 @@ type Location struct {
 	Path   string `json:"path"`   // the directory that appears when the job commits
 	Suffix string `json:"suffix"` // of the part files, with the dot
 	Mode   Mode   `json:"mode,omitempty"`
+	// ReplacesPartitions makes an Append remove the earlier files from each directory of By that it writes.
+	ReplacesPartitions bool `json:"replaces_partitions,omitempty"`
 	// By lists the partition columns, whose values are stored in directory names instead of the files: country=DE/part-00000.csv.
 	By []string `json:"by,omitempty"`
 	// FileBytes is the size of each file, FileRows its number of rows, and Files the number of files. At most one is set. Without them, each run

@@ -108,6 +108,8 @@ func (p *problems) newFiles(g *Graph) {
 			p.check(false, needs+"%s does not: run the job, and collect its output", source, to)
 		case !to.StoresState():
 			p.check(false, needs+"%s does not: %s", source, to, stateAdvice(to))
+		case to.WritesFiles() && to.ReplacesPartitions():
+			p.check(false, needs+"%s replaces partitions: give it sink.Append() instead", source, to)
 		case to.WritesFiles():
 			p.check(to.Appends(), needs+"give %s the option sink.Append()", source, to)
 		default:

@@ -122,7 +122,18 @@ func (n *Node) Appends() bool {
 	if n.Connector != nil {
 		return n.Connector.Effect == Appends
 	}
-	return n.Sink.Mode == Append
+	return n.Sink.Mode == Append && !n.Sink.ReplacesPartitions
+}
+
+// Creates reports whether a sink writes a directory that must not exist yet.
+func (n *Node) Creates() bool { return n.WritesFiles() && n.Sink.Mode == Create }
+
+// ReplacesPartitions reports whether a sink removes the earlier rows of the partitions that it writes.
+func (n *Node) ReplacesPartitions() bool {
+	if n.Connector != nil {
+		return n.WritesTable() && n.Connector.Effect == Upserts
+	}
+	return n.Sink.ReplacesPartitions
 }
 
 // Replaces reports whether a sink removes what earlier jobs have written.

@@ -169,6 +169,8 @@ func (p *problems) descriptions(name string, n *Node) {
 		p.text(name, "path to write", l.Path, maxPath)
 		p.check(len(l.Suffix) <= maxName && !strings.ContainsAny(l.Suffix, "/\\"), "%s: %.*q is not a valid file name suffix", name, maxName, l.Suffix)
 		p.check(l.Mode <= Append, "%s: unknown mode %d", name, l.Mode)
+		p.check(!l.ReplacesPartitions || len(l.By) > 0 && l.Mode == Append, "%s: sink.ReplacePartitions needs "+
+			"partitions: add sink.By, or use sink.Replace() if each run should replace the whole output", name)
 		p.check(l.FileBytes >= 0, "%s: files of %d bytes", name, l.FileBytes)
 		p.check(len(l.By) <= maxGiven, "%s: it makes directories by %d columns, more than %d", name, len(l.By), maxGiven)
 		for _, column := range l.By {

@@ -1872,21 +1872,22 @@ func (x *Shuffle) GetOptional() bool {
 }
 
 type Location struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Path          []byte                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
-	Suffix        string                 `protobuf:"bytes,2,opt,name=suffix,proto3" json:"suffix,omitempty"`
-	Mode          uint32                 `protobuf:"varint,3,opt,name=mode,proto3" json:"mode,omitempty"` // plan.Mode
-	By            []string               `protobuf:"bytes,4,rep,name=by,proto3" json:"by,omitempty"`
-	FileBytes     int64                  `protobuf:"varint,5,opt,name=file_bytes,json=fileBytes,proto3" json:"file_bytes,omitempty"`
-	Consumes      []byte                 `protobuf:"bytes,6,opt,name=consumes,proto3" json:"consumes,omitempty"`
-	CopyOf        []byte                 `protobuf:"bytes,7,opt,name=copy_of,json=copyOf,proto3" json:"copy_of,omitempty"`
-	FileRows      int64                  `protobuf:"varint,8,opt,name=file_rows,json=fileRows,proto3" json:"file_rows,omitempty"` // masters only display these two
-	Files         int64                  `protobuf:"varint,9,opt,name=files,proto3" json:"files,omitempty"`
-	Table         bool                   `protobuf:"varint,10,opt,name=table,proto3" json:"table,omitempty"`
-	ByManifest    bool                   `protobuf:"varint,11,opt,name=by_manifest,json=byManifest,proto3" json:"by_manifest,omitempty"`
-	Members       [][]byte               `protobuf:"bytes,12,rep,name=members,proto3" json:"members,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	Path               []byte                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
+	Suffix             string                 `protobuf:"bytes,2,opt,name=suffix,proto3" json:"suffix,omitempty"`
+	Mode               uint32                 `protobuf:"varint,3,opt,name=mode,proto3" json:"mode,omitempty"` // plan.Mode
+	By                 []string               `protobuf:"bytes,4,rep,name=by,proto3" json:"by,omitempty"`
+	FileBytes          int64                  `protobuf:"varint,5,opt,name=file_bytes,json=fileBytes,proto3" json:"file_bytes,omitempty"`
+	Consumes           []byte                 `protobuf:"bytes,6,opt,name=consumes,proto3" json:"consumes,omitempty"`
+	CopyOf             []byte                 `protobuf:"bytes,7,opt,name=copy_of,json=copyOf,proto3" json:"copy_of,omitempty"`
+	FileRows           int64                  `protobuf:"varint,8,opt,name=file_rows,json=fileRows,proto3" json:"file_rows,omitempty"` // masters only display these two
+	Files              int64                  `protobuf:"varint,9,opt,name=files,proto3" json:"files,omitempty"`
+	Table              bool                   `protobuf:"varint,10,opt,name=table,proto3" json:"table,omitempty"`
+	ByManifest         bool                   `protobuf:"varint,11,opt,name=by_manifest,json=byManifest,proto3" json:"by_manifest,omitempty"`
+	Members            [][]byte               `protobuf:"bytes,12,rep,name=members,proto3" json:"members,omitempty"`
+	ReplacesPartitions bool                   `protobuf:"varint,13,opt,name=replaces_partitions,json=replacesPartitions,proto3" json:"replaces_partitions,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Location) Reset() {
@@ -2001,6 +2002,13 @@ func (x *Location) GetMembers() [][]byte {
 		return x.Members
 	}
 	return nil
+}
+
+func (x *Location) GetReplacesPartitions() bool {
+	if x != nil {
+		return x.ReplacesPartitions
+	}
+	return false
 }
 
 type FileRange struct {
@@ -4573,7 +4581,7 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\acombine\x18\x03 \x01(\bR\acombine\x12\x18\n" +
 	"\aordered\x18\x04 \x01(\bR\aordered\x12\x12\n" +
 	"\x04thin\x18\x05 \x01(\bR\x04thin\x12\x1a\n" +
-	"\boptional\x18\x06 \x01(\bR\boptional\"\xb2\x02\n" +
+	"\boptional\x18\x06 \x01(\bR\boptional\"\xe3\x02\n" +
 	"\bLocation\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\fR\x04path\x12\x16\n" +
 	"\x06suffix\x18\x02 \x01(\tR\x06suffix\x12\x12\n" +
@@ -4589,7 +4597,8 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	" \x01(\bR\x05table\x12\x1f\n" +
 	"\vby_manifest\x18\v \x01(\bR\n" +
 	"byManifest\x12\x18\n" +
-	"\amembers\x18\f \x03(\fR\amembers\"\xf3\x01\n" +
+	"\amembers\x18\f \x03(\fR\amembers\x12/\n" +
+	"\x13replaces_partitions\x18\r \x01(\bR\x12replacesPartitions\"\xf3\x01\n" +
 	"\tFileRange\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\fR\x04path\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x16\n" +

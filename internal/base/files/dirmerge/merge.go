@@ -21,7 +21,7 @@ type Merge struct {
 	Old, Output  string
 	Trash        string   // the directory that gets deleted files
 	Linked       Snapshot // what the append has linked
-	Removed      Snapshot // what it has removed of that, if it is a repair
+	Removed      Snapshot // what it has removed of that
 	SwappedNanos int64    // the time of the exchange, or a later one
 
 	Deleted, replaced, added []string // as in a snapshot

@@ -116,6 +116,11 @@ func parseSnapshot(text string) (_ Snapshot, ok bool) {
 	return s, true
 }
 
+// Files returns the names of a snapshot that are not those of directories, in any order.
+func (s Snapshot) Files() []string {
+	return slices.DeleteFunc(slices.Collect(maps.Keys(s)), func(name string) bool { return strings.HasSuffix(name, "/") })
+}
+
 // NextPart returns the number that follows those of the parts in a snapshot.
 func (s Snapshot) NextPart() (next int) {
 	for name := range s {

@@ -19,7 +19,8 @@ import (
 func checkReplaced(g *plan.Graph, splits map[int][]plan.Split) error {
 	replaced := map[string]*plan.Node{} // by real path, with a slash
 	for _, n := range g.Sinks() {
-		if n.Sink.Mode != plan.Replace || n.WritesStdout() || strings.HasPrefix(n.Sink.Path, pathname.MemScheme) {
+		replaces := n.Sink.Mode == plan.Replace || n.Sink.ReplacesPartitions
+		if !replaces || n.WritesStdout() || strings.HasPrefix(n.Sink.Path, pathname.MemScheme) {
 			continue
 		}
 		copied, dir, err := realDirectories(n.Sink)
@@ -43,14 +44,22 @@ func checkReplaced(g *plan.Graph, splits map[int][]plan.Split) error {
 				}
 				for dir, n := range replaced {
 					if strings.HasPrefix(target, dir) {
-						return fault.Stopf("%v: the job may not replace %s, because it reads %s there: "+
-							"choose another output, or add sink.CopyOf to compact it", n, n.Sink.Path, f.Path)
+						return replacesInput(n, f.Path)
 					}
 				}
 			}
 		}
 	}
 	return nil
+}
+
+func replacesInput(n *plan.Node, input string) error {
+	if n.ReplacesPartitions() {
+		return fault.Stopf("%v: the job may not replace partitions of %s, because it reads %s there: write the result "+
+			"to another directory, and let a second job copy it back", n, n.Sink.Path, input)
+	}
+	return fault.Stopf("%v: the job may not replace %s, because it reads %s there: "+
+		"choose another output, or add sink.CopyOf to compact it", n, n.Sink.Path, input)
 }
 
 // realFile returns the real path of a file. It remembers those of directories.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"path"
 	"slices"
 
 	"fletch/fault"
@@ -25,6 +26,8 @@ type Proposal struct {
 	Retry bool `json:"retry,omitempty"`
 	// Upserts says that its rows overwrite those with the same keys.
 	Upserts bool `json:"upserts,omitempty"`
+	// Partitions is plan.Location.ReplacesPartitions. It is here because another job may complete the commit.
+	Partitions bool `json:"partitions,omitempty"`
 	// ErasesOthers is that of plan.Removal.
 	ErasesOthers bool `json:"erases_others,omitempty"`
 	// Apart names the jobs that make other rows from the same files.
@@ -52,6 +55,8 @@ type Commit struct {
 	Index    *consumed.Change // nil if the index stays as it is
 	// Run is zero if the commit adds no entry. If it has a removal, the publisher makes that too.
 	Run plan.RunCommit
+	// Replaced has the files that ReplacePartitions has found. The publisher removes them too.
+	Replaced []string
 
 	ledger   *Ledger   // that the commit continues
 	proposal *Proposal // nil if it adds no entry
@@ -204,13 +209,17 @@ func (c *Commit) Overtaken(ctx context.Context) (map[string]bool, error) {
 		return nil, nil
 	}
 	partitions, after := map[string]bool{}, p.Seen
-	if isLate := c.ledger.head.Jobs[p.Job].Submitted > p.Submitted; isLate && (p.Retry && !p.Plain || p.Repair != "") {
+	isLateRetry := c.ledger.head.Jobs[p.Job].Submitted > p.Submitted && p.Retry && !p.Plain
+	if isLateRetry || p.Repair != "" {
 		after = 0
 	}
 	err := c.ledger.each(ctx, after, func(e *Entry) bool {
 		isRedone := p.Repair != "" && e.ID() == p.ID() // a run that was repeated after a restore has a later time
 		overlaps := e.Number > p.Seen && !e.Rewrites
 		for _, f := range e.Files {
+			if e.Replaces && p.Partitions { // the names of a directory's files show their partitions
+				f.Replaces = path.Dir(f.Name)
+			}
 			if (e.Job == p.Job || overlaps) && e.Submitted > p.Submitted && f.Replaces != "" && !isRedone {
 				partitions[f.Replaces] = true
 			}
@@ -280,6 +289,9 @@ func (c *Commit) FinishParts(ctx context.Context, added manifest.Manifest) ([]Pa
 	files := make([]plan.Written, len(added.Parts))
 	for i, p := range added.Parts {
 		files[i] = plan.Written{Name: p.Name, Rows: p.Rows}
+		if c.replacesPartitions() {
+			files[i].Replaces = path.Dir(p.Name)
+		}
 	}
 	return c.Finish(ctx, files, added.Rows)
 }

@@ -51,6 +51,9 @@ type Entry struct {
 	Keeps []string `json:"keeps,omitempty"`
 	// Unlisted says that the inputs are missing, because there were too many.
 	Unlisted bool `json:"unlisted,omitempty"`
+	// Emptied has the partitions of a directory from which it has removed all earlier files. A redo removes only its
+	// run's files from those that the run has written.
+	Emptied []string `json:"emptied,omitempty"`
 
 	Files      []plan.Written   `json:"files,omitempty"`
 	Rows       int64            `json:"rows"`

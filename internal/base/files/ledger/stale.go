@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"fletch/internal/base/files/consumed"
-	"fletch/internal/base/plan"
+	"fletch/internal/base/files/manifest"
 )
 
 // Two marks say up to which entry of an upstream output a position is known to have no stale rows: one has its number
@@ -35,7 +35,8 @@ func (p *Position) Follows(dir string) (bool, error) {
 // Stale says that an output has rows from parts which their job has since replaced.
 type Stale struct {
 	Upstream string
-	// Redo is the entry that has replaced them, and Readers are the runs to redo. If there are none, only a rebuild helps.
+	// Redo is the entry that has replaced them or their partitions, and Readers are the runs to redo. If there are none,
+	// only a rebuild helps.
 	Redo    *Entry
 	Readers []Run
 	// Divided says that several runs have read parts in one directory, so that none of them can be redone alone.
@@ -48,7 +49,11 @@ type Stale struct {
 // Replaces reports whether a file may have rows in place of the stale ones.
 func (s *Stale) Replaces(in Input) bool {
 	name, isInside := strings.CutPrefix(in.Name, s.Upstream)
-	return isInside && (s.Redo == nil || s.Redo.part(name) == in.Part)
+	if !isInside || s.Redo == nil {
+		return isInside
+	}
+	isOtherPartition := s.Redo.ReplacesPartitions() && s.readerOf[path.Dir(in.Name)] == nil
+	return s.Redo.part(name) == in.Part && !isOtherPartition
 }
 
 // SeenMarks returns the marks which say that the position has no stale rows of an output as it is now.
@@ -69,8 +74,14 @@ func (p *Position) UnseenMark(dir string) consumed.Entry {
 	return p.seenMark("seen number", dir).With(0)
 }
 
-// onlyGrew reports whether an output has kept all rows that the position may have read there.
-func (p *Position) onlyGrew(ctx context.Context, upstream *Ledger) (bool, error) {
+// changes is what has happened to an output since a position has last seen it.
+type changes struct {
+	seen    int64 // the number of its latest entry then; zero if that is unknown
+	emptied bool  // some partitions were replaced
+	grew    bool  // apart from these, it has kept all rows that the position may have read
+}
+
+func (p *Position) changesOf(ctx context.Context, upstream *Ledger) (c changes, _ error) {
 	marks := []consumed.Entry{
 		FollowsMark(upstream.Name),
 		p.seenMark("seen number", upstream.Name),
@@ -78,7 +89,7 @@ func (p *Position) onlyGrew(ctx context.Context, upstream *Ledger) (bool, error)
 	}
 	answers, err := find(p.Index, marks, itself)
 	if err != nil {
-		return false, err
+		return c, err
 	}
 	follows, number, identity := answers[0].Found(), int64(answers[1].Value), answers[2].Value
 	// If the job has not seen this directory, it may still know the output under another name.
@@ -89,10 +100,22 @@ func (p *Position) onlyGrew(ctx context.Context, upstream *Ledger) (bool, error)
 			continues = e.identity() == identity
 		} else {
 			removes = e.Repair != "" || e.Replaces && follows
+			c.emptied = c.emptied || len(e.Emptied) > 0
 		}
 		return !removes
 	})
-	return continues && !removes, err
+	c.seen, c.grew = number, continues && !removes
+	return c, err
+}
+
+// keepsForeign reports whether a file without an entry counts as still there. The ledger can only show that it is gone.
+func (c changes) keepsForeign(u *Upstream, r *Reading) bool {
+	isReplaced := func(in Input) bool {
+		e := u.overwriter(in.Name)
+		return e != nil && e.Number > c.seen
+	}
+	isOfSpark := c.seen == 0 && manifest.IsSparkPart(path.Base(r.Name)) // as after a redo of the reader
+	return r.Part == "" && (c.grew || isOfSpark) && !slices.ContainsFunc(r.Names, isReplaced)
 }
 
 // FindStale compares a position with an output that the job reads. listed are the new files.
@@ -100,14 +123,15 @@ func (p *Position) FindStale(ctx context.Context, upstream *Ledger, listed []Inp
 	if p.Index.Len() == 0 || upstream.Manifest.Job == "" {
 		return nil, nil
 	}
-	if grew, err := p.onlyGrew(ctx, upstream); grew || err != nil {
+	since, err := p.changesOf(ctx, upstream)
+	if since.grew && !since.emptied || err != nil {
 		return nil, err
 	}
 	u, err := upstream.Upstream(ctx)
 	if err != nil {
 		return nil, err
 	}
-	isGone := func(in Input) bool { return u.writers[in.Name] != nil && !u.Has(u.writers[in.Name]) }
+	isGone := func(in Input) bool { return u.writers[in.Name] != nil && !u.HasPart(in.Name) }
 	if slices.ContainsFunc(listed, isGone) {
 		return nil, fmt.Errorf("%s: %w", u.Name, ErrOutdated)
 	}
@@ -116,7 +140,7 @@ func (p *Position) FindStale(ctx context.Context, upstream *Ledger, listed []Inp
 	}
 	var all []*Stale
 	for _, r := range p.readings.All {
-		if r.Entry.IsUntracked() || !u.hasReplaced(r) {
+		if r.Entry.IsUntracked() || since.keepsForeign(u, r) || !u.hasReplaced(r) {
 			continue
 		}
 		accepted := mark("stale", r.Name, r.Version)
@@ -131,19 +155,21 @@ func (p *Position) FindStale(ctx context.Context, upstream *Ledger, listed []Inp
 
 // hasReplaced reports whether a file was a part of the output, whose rows that no longer has.
 func (u *Upstream) hasReplaced(r *Reading) bool {
-	if writer := u.writers[cmp.Or(r.Part, r.Name)]; writer != nil {
-		return !u.Has(writer) && writer.Rows > 0
+	part := cmp.Or(r.Part, r.Name)
+	if writer := u.writers[part]; writer != nil {
+		return !u.HasPart(part) && writer.Rows > 0
 	}
-	isLost := func(in Input) bool { return u.Contains(in.Name) && (r.Part != "" || !u.known[in.Name]) }
+	isLost := func(in Input) bool { return u.Contains(in.Name) && (r.Part != "" || !u.isKnown(in.Name)) }
 	return r.Size > 0 && len(r.Names) > 0 && isLost(r.Names[len(r.Names)-1])
 }
 
 // addStale adds a reading to the stale rows with the same cause.
 func (u *Upstream) addStale(all []*Stale, r *Reading, accepted consumed.Entry) []*Stale {
 	var redo *Entry
+	var dir string
 	for _, in := range r.Names {
-		if e := u.Replacement(in.Name); e != nil && e.Repair == plan.Redo && u.fates[e] == Live && r.IsRead() {
-			redo = e
+		if e := u.Replacement(in.Name); u.IsRevision(e) && r.IsRead() {
+			redo, dir = e, path.Dir(in.Name)
 		}
 	}
 	i := slices.IndexFunc(all, func(s *Stale) bool { return s.Redo == redo })
@@ -153,7 +179,6 @@ func (u *Upstream) addStale(all []*Stale, r *Reading, accepted consumed.Entry) [
 	s := all[i]
 	s.Accepted = append(s.Accepted, accepted)
 	if redo != nil {
-		dir := path.Dir(r.Name)
 		s.Readers = append(s.Readers, r.Entry.Run)
 		s.readerOf[dir] = cmp.Or(s.readerOf[dir], r.Entry)
 		s.Divided = s.Divided || s.readerOf[dir] != r.Entry

@@ -1,8 +1,11 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
+	"path"
 	"slices"
+	"strings"
 
 	"fletch/internal/base/plan"
 )
@@ -14,6 +17,8 @@ type Upstream struct {
 
 	writers map[string]*Entry // by the full name of a part, and by Input.Part
 	known   map[string]bool   // the full names of the parts that it has or has compacted, with or without an entry
+	names   map[string]string // in the output, by Input.Part
+	emptied map[string]*Entry // the latest that has emptied a partition, by its name in the output
 	rebuild *Entry            // the latest, which has also replaced the parts that no entry names
 }
 
@@ -21,12 +26,19 @@ type Upstream struct {
 func (l *Ledger) Upstream(ctx context.Context) (*Upstream, error) {
 	h, err := l.History(ctx)
 	u := &Upstream{History: h, Name: l.Name, writers: map[string]*Entry{}, known: map[string]bool{}}
+	u.names = map[string]string{}
+	u.emptied = map[string]*Entry{}
 	for _, part := range l.Manifest.Parts {
 		u.known[u.Name+part.Name] = true
 	}
 	for _, e := range h.Entries {
 		for _, f := range e.Files {
-			u.writers[u.Name+f.Name], u.writers[e.part(f.Name)] = e, e
+			part := e.part(f.Name)
+			u.writers[u.Name+f.Name], u.writers[part] = e, e
+			u.names[part] = f.Name
+		}
+		for _, partition := range e.Emptied {
+			u.emptied[partition] = e
 		}
 		for i := 0; e.Kind == Copy && h.Has(e) && i < len(e.Inputs); i++ {
 			u.known[e.Inputs[i].Name] = true
@@ -49,13 +61,35 @@ func (u *Upstream) Parts(e *Entry) (names []string) {
 // Contains reports whether a file has the place and the name of a part.
 func (u *Upstream) Contains(name string) bool { return slices.Contains(OutputsOf(name), u.Name) }
 
-// Replacement returns the latest rebuild if that has replaced a part, or else the latest redo of the part's run. It
-// returns nil if no repair has replaced the part.
-func (u *Upstream) Replacement(name string) *Entry {
-	e := u.writers[name]
-	if !u.Contains(name) || u.Has(e) {
+// HasPart reports whether the output has the rows that an entry has written to a part, which is given by its full name
+// or by Input.Part.
+func (u *Upstream) HasPart(part string) bool {
+	return u.Has(u.writers[part]) && u.overwriter(part) == nil
+}
+
+// overwriter returns the latest entry that has emptied the partition of a part, unless it is known to be older.
+func (u *Upstream) overwriter(part string) *Entry {
+	name := cmp.Or(u.names[part], strings.TrimPrefix(part, u.Name))
+	e, writer := u.emptied[path.Dir(name)], u.writers[part]
+	if e == nil || writer != nil && writer.Number >= e.Number {
 		return nil
 	}
+	return e
+}
+
+// IsRevision reports whether a reader's redo can read the parts of a Replacement in place of the replaced ones.
+func (u *Upstream) IsRevision(e *Entry) bool {
+	return u.fates[e] == Live && (e.Repair == plan.Redo || e.ReplacesPartitions())
+}
+
+// Replacement returns the latest rebuild if that has replaced a part. Otherwise it returns the latest entry of the run
+// that has last replaced the part's partition, or else the latest redo of the part's run. It returns nil if none of
+// these has replaced the part.
+func (u *Upstream) Replacement(name string) *Entry {
+	if !u.Contains(name) || u.HasPart(name) {
+		return nil
+	}
+	e := cmp.Or(u.overwriter(name), u.writers[name])
 	for u.fates[e] == Redone {
 		e = u.by[e]
 	}
@@ -67,12 +101,18 @@ func (u *Upstream) Replacement(name string) *Entry {
 
 // HasReplaced reports whether a vanished part belongs to none of the rows that the output has.
 func (u *Upstream) HasReplaced(name string) bool {
-	return u.Contains(name) && len(u.Entries) > 0 && !u.Has(u.writers[name]) && !u.known[name]
+	return u.Contains(name) && len(u.Entries) > 0 && !u.HasPart(name) && !u.isKnown(name)
 }
 
-// HasRowsOf reports whether other parts stand for a vanished one, after a repair, a compaction, or a fresh start of an
-// incremental job.
+// isKnown reports whether the output has a part, or a compacted copy in a partition that it has never replaced.
+func (u *Upstream) isKnown(name string) bool { return u.known[name] && u.overwriter(name) == nil }
+
+// HasRowsOf reports whether other parts stand for a vanished one, after a repair, a compaction, the replacement of its
+// partition, or a fresh start of an incremental job.
 func (u *Upstream) HasRowsOf(name string) bool {
+	if u.overwriter(name) != nil {
+		return true
+	}
 	if e := u.writers[name]; e != nil {
 		return u.fates[e] != Live
 	}

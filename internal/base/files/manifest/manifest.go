@@ -39,7 +39,8 @@ type Manifest struct {
 	Quarantine *Part `json:"quarantine,omitempty"`
 	// Consumed is nil unless a job that reads only new files has written to the output.
 	Consumed *Consumed `json:"consumed,omitempty"`
-	// Removed names the files that a repair has taken out of an output in a store. Its clean-up deletes them.
+	// Removed names the files that a repair, or the replacement of partitions, has taken out of an output in a store.
+	// Its clean-up deletes them.
 	Removed []string `json:"removed,omitempty"`
 	State
 }

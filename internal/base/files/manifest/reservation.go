@@ -134,7 +134,7 @@ func (m Manifest) PartSet() map[string]bool {
 // Visible are the files of a reserved output that readers may see. The zero value has none.
 type Visible struct {
 	Parts   map[string]bool // those in the manifest
-	removed map[string]bool // by a repair
+	removed map[string]bool // as in the manifest
 	others  bool            // files that no job of ours has written count as well
 }
 

@@ -124,8 +124,9 @@ func (c *chooser) checkStale() error {
 			c.Stale[i].Upstream)
 		advice = c.startOver()
 	} else {
-		what = fmt.Sprintf("the outputs have rows from parts of %s that a redo has replaced (%v)",
-			c.Stale[0].Upstream, c.Stale[0].Redo.Run)
+		first := c.Stale[0]
+		what = fmt.Sprintf("the outputs have rows from parts of %s that a %s has replaced (%v)",
+			first.Upstream, cmp.Or(first.Redo.Repair, "later run"), first.Redo.Run)
 		advice = RedoAdvice(readers)
 	}
 	if slices.ContainsFunc(c.Stale, func(s *ledger.Stale) bool { return s.Divided }) {

@@ -21,8 +21,8 @@ import (
 )
 
 // expandLists replaces each list among the parts by its files.
-func (o *output) expandLists(ctx context.Context, parts []plan.Part) ([]plan.Part, error) {
-	files := make([][]plan.Part, len(parts))
+func (o *output) expandLists(ctx context.Context, parts []plan.Part) ([]publish.ListedFile, error) {
+	files := make([][]publish.ListedFile, len(parts))
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(o.parallel())
 	for i, p := range parts {
@@ -35,18 +35,14 @@ func (o *output) expandLists(ctx context.Context, parts []plan.Part) ([]plan.Par
 	return slices.Concat(files...), err
 }
 
-func (o *output) filesOf(ctx context.Context, p plan.Part) (files []plan.Part, _ error) {
+func (o *output) filesOf(ctx context.Context, p plan.Part) ([]publish.ListedFile, error) {
 	if !strings.HasSuffix(p.Name, plan.ListMark) {
-		return []plan.Part{p}, nil
+		return []publish.ListedFile{{Part: p}}, nil
 	}
-	listed, err := publish.ReadList(p, func(name string) ([]byte, string, error) {
+	return publish.ReadList(p, func(name string) ([]byte, string, error) {
 		text, _, err := o.read(ctx, o.staged(name))
 		return text, o.name.with(o.staged(name)).String(), err
 	})
-	for _, f := range listed {
-		files = append(files, f.Part)
-	}
-	return files, err
 }
 
 // completingBytes bounds the records that are in memory while their parts are completed. Those of small parts hold the content.

@@ -152,14 +152,10 @@ func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version s
 		}
 		return o.writeObject(o.key(name), content)
 	}
-	removed, err := o.removedParts(ctx, m, there.contents, commit.Run.Removal)
+	files, removed, err := o.choose(ctx, commit, m, there.contents, parts)
 	if err == nil { // like the parts, before the reservation is checked again: see Abort
 		err = commit.WriteIndex(consumedName(o.jobID), open, write)
 	}
-	if err != nil {
-		return m, err
-	}
-	files, err := o.expandLists(ctx, parts)
 	if err != nil {
 		return m, err
 	}

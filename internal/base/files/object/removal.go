@@ -5,12 +5,13 @@ import (
 	"strings"
 
 	"fletch/internal/base/files/manifest"
+	"fletch/internal/base/files/publish"
 	"fletch/internal/base/plan"
 )
 
-// A repair commits a manifest without the old parts, and deletes them after that. An append leaves other files alone
-// that the manifest does not name, so the manifest lists these as removed. Any process can then finish the work. The
-// reservation stays until then, and makes readers follow the manifest.
+// A repair, or a job that replaces partitions, commits a manifest without the old parts, and deletes them after that.
+// An append leaves other files alone that the manifest does not name, so the manifest lists these as removed. Any
+// process can then finish the work. The reservation stays until then, and makes readers follow the manifest.
 
 // CheckRemoval implements publish.StoreOutput.
 func (o *output) CheckRemoval(ctx context.Context, r plan.Removal) error {
@@ -38,14 +39,40 @@ func (o *output) sizes(ctx context.Context, there contents) manifest.Sizes {
 	}
 }
 
-// removedParts returns the names of the parts that must go once the manifest after m is written. r may be nil.
-func (o *output) removedParts(
-	ctx context.Context, m manifest.Manifest, there contents, r *plan.Removal,
-) (map[string]bool, error) {
-	removed := map[string]bool{}
-	if o.loc.Mode != plan.Append {
-		return removed, nil
+// ListFiles implements publish.StoreOutput.
+func (o *output) ListFiles(ctx context.Context, parts []plan.Part) ([]publish.ListedFile, []string, error) {
+	m, _, err := o.readManifest(ctx)
+	if err != nil {
+		return nil, nil, o.wrap(err)
 	}
+	there, err := o.list(ctx, nil)
+	if err != nil {
+		return nil, nil, o.wrap(err)
+	}
+	staged, err := o.expandLists(ctx, parts)
+	return staged, there.published(m, o.leftoverParts(m, there)), o.wrap(err)
+}
+
+// choose returns the files that a commit adds, and the names of those that must go once the manifest after m is written.
+func (o *output) choose(
+	ctx context.Context, commit *publish.Commit, m manifest.Manifest, there contents, parts []plan.Part,
+) ([]plan.Part, map[string]bool, error) {
+	files, err := o.expandLists(ctx, parts)
+	removed := map[string]bool{}
+	if err != nil || o.loc.Mode != plan.Append {
+		return publish.PartsOf(files), removed, err
+	}
+	removed = o.leftoverParts(m, there)
+	files, names, err := commit.Choose(ctx, files, there.published(m, removed), o.sizes(ctx, there))
+	for _, name := range names {
+		removed[name] = true
+	}
+	return publish.PartsOf(files), removed, err
+}
+
+// leftoverParts returns the names of the parts that the commit of m has removed, but that are still there.
+func (o *output) leftoverParts(m manifest.Manifest, there contents) map[string]bool {
+	removed := map[string]bool{}
 	for _, name := range m.Removed { // they stay if the reservation was removed before its clean-up
 		if _, exists := there.files[name]; exists && name != manifest.QuarantineName {
 			removed[name] = true
@@ -58,12 +85,16 @@ func (o *output) removedParts(
 			}
 		}
 	}
-	if r == nil {
-		return removed, nil
+	return removed
+}
+
+// published returns the names of the files that count in an output with the manifest m, in any order.
+func (c *contents) published(m manifest.Manifest, leftovers map[string]bool) (names []string) {
+	named := namesIn(m)
+	for name := range c.files {
+		if named[name] || !leftovers[name] && !c.isOrphan(name, named) {
+			names = append(names, name)
+		}
 	}
-	names, err := m.Removable(*r, o.sizes(ctx, there))
-	for _, name := range names {
-		removed[name] = true
-	}
-	return removed, err
+	return names
 }

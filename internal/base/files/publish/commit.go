@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"math"
+	"slices"
 
 	"fletch/internal/base/files/consumed"
 	"fletch/internal/base/files/ledger"
@@ -13,7 +14,7 @@ import (
 )
 
 // Commit makes the next manifest of an output, and the files of the ledger that it names. Every protocol calls
-// BeginCommit, WriteIndex and Complete. The output must still have the present manifest at the commit point.
+// BeginCommit, Choose, WriteIndex and Complete. The output must still have the present manifest at the commit point.
 type Commit struct {
 	*ledger.Commit
 	job     string
@@ -38,6 +39,21 @@ func BeginCommit(
 	}
 	c.SetQuarantine(quarantine)
 	return &Commit{Commit: c, job: job, members: loc.Members, present: m}, nil
+}
+
+// Choose returns which of the job's files the commit adds, and which of the output's present ones it removes: those of
+// a repair, and those in the partitions that it replaces.
+func (c *Commit) Choose(
+	ctx context.Context, files []ListedFile, present []string, sizes manifest.Sizes,
+) (added []ListedFile, removed []string, err error) {
+	if r := c.Run.Removal; r != nil {
+		if removed, err = c.present.Removable(*r, sizes); err != nil {
+			return nil, nil, err
+		}
+	}
+	spared, err := c.ReplacePartitions(ctx, partitionsOf(files), present)
+	added = slices.DeleteFunc(files, func(f ListedFile) bool { return spared[f.Directory] })
+	return added, append(removed, c.Replaced...), err
 }
 
 // WriteIndex writes the next list of consumed files, if that changes. open returns nil if the present one is missing.

@@ -286,10 +286,7 @@ func (o *dirOutput) ensureVisible(parts, quarantine []plan.Part) error {
 		return o.wrap(err)
 	}
 	if !o.isIn(m) {
-		names := o.names()
-		if parts, names.directories, err = o.expandLists(parts); err == nil {
-			err = o.makeVisible(names, parts, quarantine)
-		}
+		err = o.makeVisible(parts, quarantine)
 		if err == nil || errors.Is(err, ErrPublished) || !o.isComplete() {
 			return err
 		}
@@ -313,18 +310,18 @@ func (o *dirOutput) names() partNames {
 }
 
 // makeVisible assembles the output and gives it its name.
-func (o *dirOutput) makeVisible(names partNames, parts, quarantine []plan.Part) error {
+func (o *dirOutput) makeVisible(parts, quarantine []plan.Part) error {
 	taken, err := localfs.IsTaken(o.path)
 	if err != nil {
 		return o.wrap(err)
 	}
 	if taken && o.loc.Mode != plan.Create {
-		return o.wrap(o.swap(names, parts, quarantine))
+		return o.wrap(o.swap(parts, quarantine))
 	}
 	ready := filepath.Join(o.staging.dir, publishName)
 	err = vfs.Mkdir(ready, 0o777)
 	if err == nil || errors.Is(err, os.ErrExist) {
-		err = o.fill(ready, nil, manifest.Manifest{}, names, parts, quarantine)
+		err = o.fill(ready, nil, manifest.Manifest{}, parts, quarantine)
 	}
 	if err == nil {
 		err = failpoint.Check(failpoint.OutputLinked)
@@ -332,7 +329,7 @@ func (o *dirOutput) makeVisible(names partNames, parts, quarantine []plan.Part) 
 	if err == nil {
 		err = localfs.RenameNoReplace(ready, o.path)
 		if errors.Is(err, os.ErrExist) && o.loc.Mode == plan.Append { // another job was faster
-			err = o.swap(names, parts, quarantine)
+			err = o.swap(parts, quarantine)
 		} else if errors.Is(err, os.ErrExist) {
 			return manifest.Changed(o.path, o.loc.Mode)
 		}
@@ -348,10 +345,13 @@ func (o *dirOutput) wrap(err error) error {
 }
 
 // fill makes the directory that follows the output previous, which has the manifest m. For a new output, these are nil and empty.
-func (o *dirOutput) fill(
-	ready string, previous vfs.File, m manifest.Manifest, names partNames, parts, quarantine []plan.Part,
-) error {
-	ctx := context.Background()
+func (o *dirOutput) fill(ready string, previous vfs.File, m manifest.Manifest, parts, quarantine []plan.Part) error {
+	// Only now that ready exists, so that even the list of an empty result is in the same staging directory.
+	files, err := o.expandLists(parts)
+	if err != nil {
+		return err
+	}
+	ctx, names := context.Background(), o.names()
 	commit, err := BeginCommit(ctx, o.jobID, o.loc, m, quarantine)
 	if err != nil {
 		return err
@@ -362,7 +362,7 @@ func (o *dirOutput) fill(
 		err = o.checkSwappable(previous, hasIndex || len(commit.Manifest.Runs) > 0 || commit.Manifest.HasPositions())
 	}
 	if err == nil && extends {
-		names.first, err = o.extend(previous, ready, m, commit.Run.Removal)
+		files, names.first, err = o.extend(ctx, previous, ready, commit, files)
 	}
 	if err == nil {
 		quarantine, err = o.writeQuarantine(ready, extends, commit.Run.Removal, quarantine)
@@ -384,6 +384,7 @@ func (o *dirOutput) fill(
 		unknown = cmp.Or(unknown, err)
 		return there
 	}
+	parts, names.directories = PartsOf(files), partitionsOf(files)
 	added := newManifest(o.jobID, names, parts, quarantine)
 	next, err := commit.Complete(ctx, added, stays, write)
 	if err = cmp.Or(err, unknown); err != nil {
@@ -421,18 +422,12 @@ func (o *dirOutput) assemble(ready string, m manifest.Manifest, parts []plan.Par
 		}
 	}
 	for i, p := range parts {
-		var err error
-		if p.Count() == 0 { // only now that ready exists, so that both are in the same staging directory
-			_, err = ReadList(p, o.readStaged)
-		} else {
-			err = o.place(p, filepath.Join(ready, m.Parts[i].Name))
-		}
-		if err != nil {
+		if err := o.place(p, filepath.Join(ready, m.Parts[i].Name)); err != nil {
 			return err
 		}
 	}
 	for _, dir := range directories {
-		if o.loc.Mode == plan.Replace { // an append has copied them with its links
+		if o.loc.Mode != plan.Create { // an append may have removed the directory with its last part
 			if err := localfs.CopyPermissions(filepath.Join(o.path, dir), filepath.Join(ready, dir)); err != nil && !localfs.IsMissing(err) {
 				return err
 			}

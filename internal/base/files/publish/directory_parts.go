@@ -137,29 +137,37 @@ func (d *DirectoryParts) Discard() error {
 // maxList limits how much of a list is read, in bytes.
 const maxList = plan.MaxFiles * 8 << 10
 
-// expandLists replaces each list among the parts by its files, and returns their directories. Other parts have none. If there are no files at all, it
-// returns the lists, which assemble checks in their place.
-func (o *dirOutput) expandLists(parts []plan.Part) (files []plan.Part, directories []string, err error) {
+// expandLists replaces each list among the parts by its files. Other parts have no directory.
+func (o *dirOutput) expandLists(parts []plan.Part) (files []ListedFile, _ error) {
 	for _, p := range parts {
 		if !strings.HasSuffix(p.Name, plan.ListMark) {
-			files, directories = append(files, p), append(directories, "")
-			continue
-		}
-		if p.Files == 0 {
+			files = append(files, ListedFile{Part: p})
 			continue
 		}
 		listed, err := ReadList(p, o.readStaged)
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
-		for _, f := range listed {
-			files, directories = append(files, f.Part), append(directories, f.Directory)
-		}
+		files = append(files, listed...)
 	}
-	if len(files) == 0 {
-		return parts, nil, nil
+	return files, nil
+}
+
+// PartsOf returns the parts of some files.
+func PartsOf(files []ListedFile) []plan.Part {
+	parts := make([]plan.Part, len(files))
+	for i, f := range files {
+		parts[i] = f.Part
 	}
-	return files, directories, nil
+	return parts
+}
+
+func partitionsOf(files []ListedFile) []string {
+	directories := make([]string, len(files))
+	for i, f := range files {
+		directories[i] = f.Directory
+	}
+	return directories
 }
 
 // ReadList returns the files in the list of a part. Even for a part without files, it fails if that had a list which is

@@ -149,11 +149,10 @@ func TestStalePublisherOfNothing(t *testing.T) {
 		o, err := AdoptOutput("job-1", loc)
 		must(t, err)
 		stale := o.(*adoptedOutput)
-		parts, _, err = stale.expandLists(parts)
-		must(t, errors.Join(err, stale.Abort()))
+		must(t, stale.Abort())
 		publishText(t, "job-2", loc, "later")
 		must(t, Stage("job-1", loc))
-		if stale.makeVisible(stale.names(), parts, nil) == nil {
+		if stale.makeVisible(parts, nil) == nil {
 			t.Error("the aborted job is published")
 		}
 		wantParts(t, kinds[0], loc.Path, "later")

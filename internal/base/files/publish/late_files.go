@@ -28,7 +28,7 @@ import (
 const (
 	linkedName  = "linked-"
 	mergedName  = "merged-"
-	removedName = "removed-" // the links that a repair has removed again
+	removedName = "removed-" // the links that the commit has removed again
 )
 
 // snapshotPath returns the path of a swap directory's snapshot, whose kind is one of these names.

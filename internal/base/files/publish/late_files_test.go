@@ -33,7 +33,7 @@ func TestResumedAppendRestoresNothing(t *testing.T) {
 					return hookfs.ErrDied
 				})
 				must(t, o.Keep(true))
-				err := hookfs.RunOn(dying, func() error { return o.swap(o.names(), parts, nil) })
+				err := hookfs.RunOn(dying, func() error { return o.swap(parts, nil) })
 				if !errors.Is(err, hookfs.ErrDied) {
 					t.Fatal(err)
 				}

@@ -40,9 +40,6 @@ func (n partNames) of(i, parts int) string {
 }
 
 func newManifest(jobID string, names partNames, parts, quarantine []plan.Part) manifest.Manifest {
-	if len(parts) > 0 && parts[0].Count() == 0 { // the lists of an empty result: see expandLists
-		parts = nil
-	}
 	return manifest.New(jobID, func(i int) string { return names.of(i, len(parts)) }, parts, quarantine)
 }
 

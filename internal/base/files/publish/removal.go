@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"fletch/internal/base/files/dirmerge"
+	"fletch/internal/base/files/ledger"
 	"fletch/internal/base/files/localfs"
 	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/plan"
@@ -31,6 +32,40 @@ func CheckRemovable(ctx context.Context, loc plan.Location, r plan.Removal) erro
 	return err
 }
 
+// CheckPartitions returns the error that the commit of a job's staged parts would meet in the partitions that it
+// replaces. It changes nothing.
+func CheckPartitions(ctx context.Context, c *ledger.Commit, jobID string, loc plan.Location, parts []plan.Part) error {
+	store, dir, err := locate(jobID, loc)
+	if err != nil {
+		return err
+	}
+	var files []ListedFile
+	var present []string
+	if store != nil {
+		files, present, err = store.ListFiles(ctx, parts)
+	} else {
+		files, present, err = listFiles(jobID, dir, loc, parts)
+	}
+	if err == nil {
+		_, err = c.ReplacePartitions(ctx, partitionsOf(files), present)
+	}
+	return err
+}
+
+// listFiles is StoreOutput.ListFiles for an output that is published by rename.
+func listFiles(jobID, dir string, loc plan.Location, parts []plan.Part) ([]ListedFile, []string, error) {
+	o := dirOutputAt(dir, loc, processStaging(dir, jobID))
+	if localfs.IsRemoved(o.staging.dir) { // it is a cluster's job
+		o.staging = reservationOf(dir, jobID)
+	}
+	files, err := o.expandLists(parts)
+	if err != nil || localfs.IsRemoved(dir) {
+		return files, nil, err
+	}
+	present, err := dirmerge.TakeSnapshot(dir)
+	return files, present.Files(), err
+}
+
 func sizesIn(dir string) manifest.Sizes {
 	return func(name string) (int64, bool, error) {
 		info, err := vfs.Lstat(filepath.Join(dir, name))
@@ -43,13 +78,8 @@ func sizesIn(dir string) manifest.Sizes {
 	}
 }
 
-// remove removes a repair's parts from the directory that becomes the output. That has the links of a snapshot, to the
-// files of an output with the manifest m.
-func (o *dirOutput) remove(r plan.Removal, ready string, linked dirmerge.Snapshot, m manifest.Manifest) error {
-	names, err := m.Removable(r, sizesIn(ready))
-	if err != nil {
-		return err
-	}
+// remove removes parts from the directory that becomes the output, which has the links of a snapshot.
+func (o *dirOutput) remove(names []string, ready string, linked dirmerge.Snapshot) error {
 	removed, err := unlinkParts(ready, linked, names)
 	if err != nil {
 		return err

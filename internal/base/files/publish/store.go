@@ -40,6 +40,8 @@ type StoreOutput interface {
 	Consumed(ctx context.Context) (consumed.Output, error)
 	// CheckRemoval is CheckRemovable for this output.
 	CheckRemoval(ctx context.Context, r plan.Removal) error
+	// ListFiles returns the files of the job's staged parts, and the names of those that the output has.
+	ListFiles(ctx context.Context, parts []plan.Part) (staged []ListedFile, present []string, _ error)
 	// Reservations is the function Reservations for this output.
 	Reservations(ctx context.Context) (ids []string, _ error)
 	// IgnoresConditions is the function of that name for this output.

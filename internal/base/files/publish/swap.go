@@ -2,6 +2,7 @@ package publish
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"io/fs"
 	"os"
@@ -146,7 +147,7 @@ func probeLinks(path, scratch string) error {
 var errFaster = errors.New("another process has published it")
 
 // swap exchanges the output with the existing directory.
-func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
+func (o *dirOutput) swap(parts, quarantine []plan.Part) error {
 	previous, ready, err := o.acquire()
 	if err != nil {
 		return err
@@ -156,7 +157,7 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 	if err != nil || o.isIn(m) {
 		return cmp.Or(err, errFaster)
 	}
-	if err := o.fill(ready, previous, m, names, parts, quarantine); err != nil {
+	if err := o.fill(ready, previous, m, parts, quarantine); err != nil {
 		if moved, err := hasMoved(previous, o.path); moved || err != nil { // it is being emptied
 			return cmp.Or(err, errLocked)
 		}
@@ -208,23 +209,30 @@ func (o *dirOutput) checkSwappable(previous vfs.File, needsLocks bool) error {
 	return err
 }
 
-// extend links the files of the directory old, whose manifest is m, into the new one, except the parts of a repair's
-// removal. It returns the number of the first new part.
-func (o *dirOutput) extend(old vfs.File, ready string, m manifest.Manifest, removal *plan.Removal) (first int, _ error) {
-	if err := ledger.CheckCompatible(m, o.path, o.loc, sizesIn(o.path)); err != nil { // it may have changed since the job began
-		return 0, err
+// extend links the files of the directory old into the new one, except those that the commit removes. It returns the
+// job's files that the commit adds, and the number of the first.
+func (o *dirOutput) extend(
+	ctx context.Context, old vfs.File, ready string, commit *Commit, files []ListedFile,
+) (added []ListedFile, first int, _ error) {
+	// The output may have changed since the job began.
+	if err := ledger.CheckCompatible(commit.present, o.path, o.loc, sizesIn(o.path)); err != nil {
+		return nil, 0, err
 	}
 	if err := linkAll(old.StablePath(), ready, nil); err != nil {
-		return 0, err
+		return nil, 0, err
 	}
 	linked, err := dirmerge.TakeSnapshot(ready)
 	if err == nil {
 		err = linked.Write(o.staging.snapshotPath(linkedName, ready))
 	}
-	if err == nil && removal != nil { // after the snapshot, or the merge would take the removed parts for late files
-		err = o.remove(*removal, ready, linked, m)
+	if err != nil {
+		return nil, 0, err
 	}
-	return linked.NextPart(), err
+	added, removed, err := commit.Choose(ctx, files, linked.Files(), sizesIn(ready))
+	if err == nil && len(removed) > 0 { // after the snapshot, or the merge would take the removed parts for late files
+		err = o.remove(removed, ready, linked)
+	}
+	return added, linked.NextPart(), err
 }
 
 // linkSample has the permissions of the files that a trial has linked. One file stands for all with the same ones.

@@ -17,6 +17,7 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/base/diag/faulttest"
+	"fletch/internal/base/files/ledger"
 	"fletch/internal/base/files/localfs"
 	"fletch/internal/base/files/manifest"
 	"fletch/internal/base/plan"
@@ -149,7 +150,7 @@ func TestAppendAfterAnotherMaster(t *testing.T) {
 		must(t, err)
 		late, swapped := o.(*adoptedOutput), make(chan error)
 		// The first master has swapped by then, and the staged parts are still there.
-		time.AfterFunc(ListTime/2, func() { swapped <- late.swap(late.names(), parts, nil) })
+		time.AfterFunc(ListTime/2, func() { swapped <- late.swap(parts, nil) })
 		first, err := AdoptOutput("job-1", mode.loc(path))
 		must(t, err)
 		must(t, first.Publish(parts))
@@ -561,12 +562,14 @@ func TestSwapKeepsPermissions(t *testing.T) {
 }
 
 func TestSwapKeepsPermissionsOfPartitions(t *testing.T) {
-	for name, mode := range modes {
+	for name, mode := range map[string]plan.Mode{"replace": plan.Replace, "append": plan.Append, "partitions": plan.Append} {
 		hookfs.RunOnFakeClock(t, name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "out")
-			loc := mode.loc(path)
-			loc.By = []string{"a", "b"}
+			loc := at(path)
+			loc.Mode, loc.By = mode, []string{"a", "b"}
 			write := func(job string, directories ...string) {
+				entry := ledger.Proposal{Commit: job, Seen: ledger.Unseen, Partitions: name == "partitions"}
+				loc.Update = &plan.Update{Commit: job, Entry: entry.Encode()}
 				o, err := newDirOutput(job, loc)
 				must(t, err)
 				must(t, o.Publish([]plan.Part{writeDirectories(t, o, "a", 0, directories...)}))

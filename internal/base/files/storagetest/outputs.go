@@ -26,7 +26,7 @@ func Test(t *testing.T, place func(t *testing.T) string) {
 		"cluster": testCluster, "process": testProcess, "large": testLarge, "modes": testModes, "reserved": testReserved, "aborted": testAborted,
 		"quarantine": testQuarantine, "consumes": testConsumes, "new files": testNewFiles, "late begin": testLateBegin,
 		"takeover": testTakeOver, "keep": testKeep, "unpinned": testKeepUnpinned, "revoke": testRevoke, "updates": testUpdates, "copies": testCopies,
-		"repairs": testRepairs, "inexact repair": testInexactRepair,
+		"repairs": testRepairs, "inexact repair": testInexactRepair, "partitions": testPartitions,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, place(t)) })
 	}

@@ -24,6 +24,7 @@ type Run struct {
 	Redoes     string // the job whose commit it replaces
 	Rebuilds   bool
 	Suffix     string // default .txt
+	Partitions bool   // it replaces those that it writes
 }
 
 // Location returns where and what the run commits, given the present state of the output.
@@ -31,7 +32,7 @@ func (r Run) Location(t *testing.T, output string) plan.Location {
 	t.Helper()
 	p := ledger.Proposal{
 		Commit: r.Job, Job: "words", Name: r.Name, Kind: ledger.Full,
-		Seen: int64(len(manifestOf(t, output).Commits)),
+		Seen: int64(len(manifestOf(t, output).Commits)), Partitions: r.Partitions,
 	}
 	if r.Redoes != "" {
 		p.Repair, p.Redoes = plan.Redo, []string{r.Redoes}

@@ -288,6 +288,9 @@ func (e *explainer) describe(s *plan.Spec, n *plan.Node) []string {
 			directories.WriteString(column + "=*/")
 		}
 		verb := [...]string{"write ", "replace ", "append to "}[n.Sink.Mode]
+		if n.ReplacesPartitions() {
+			verb = "replace partitions of "
+		}
 		notes := []string{verb + strings.TrimSuffix(n.Sink.Path, "/") + "/" + directories.String() + "part-*" + n.Sink.Suffix}
 		switch {
 		case n.Sink.FileBytes > 0:

@@ -102,7 +102,7 @@ func (d Dir) committed(ctx context.Context, n *plan.Node, id string) (bool, erro
 
 // checkNotRepeated returns an error if a job without --resume would add the very records to a sink that an unfinished run has added.
 func (s *Search) checkNotRepeated(ctx context.Context, in *inputs, n *plan.Node) error {
-	if n.Connector == nil && n.Sink.Mode != plan.Append || len(in.unversioned) > 0 {
+	if n.Connector == nil && !n.Appends() || len(in.unversioned) > 0 {
 		return nil
 	}
 	published, err := s.published(ctx, in, n, s.discarded)

@@ -81,7 +81,7 @@ func (d *decider) startAgain(other *runs.Run) error {
 		// A directory that the job has to create would fail it only after it has given up the run.
 		n, added := d.sinks[o.Key], false
 		if n != nil && n.WritesFiles() {
-			added = !n.Replaces() && d.hasCommit(n, o)
+			added = (n.Appends() || n.Creates()) && d.hasCommit(n, o)
 		} else if n != nil {
 			added = n.Appends() && (o.State == runs.Published || o.State == runs.Committing)
 		}
@@ -154,7 +154,7 @@ func (d *decider) checkModes() error {
 		if n.WritesFiles() {
 			// Version 1.10 does not record that it appends, but nothing else is staged beside a manifest without replacing it.
 			mayErase := !o.Update.Replaces && !o.Appends && n.Sink.CopyOf == "" && d.ledgerOf(n).Job != "" && d.spec.Finishes
-			differs = o.Update.Replaces && n.Appends() || mayErase && n.Replaces()
+			differs = o.Update.Replaces && n.Sink.Mode == plan.Append || mayErase && n.Replaces()
 		}
 		if differs {
 			return fault.Stopf("%v has not finished its commit to %s, and only one of it and this job replaces that "+

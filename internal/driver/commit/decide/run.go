@@ -174,7 +174,7 @@ func (d *decider) mayBeRepeatedIn(n *plan.Node) bool {
 
 // isRepeatedIn reports whether an output has the rows of the run from a command with other arguments.
 func (d *decider) isRepeatedIn(n *plan.Node) bool {
-	keepsRows := n.Appends() || n.WritesFiles() && !n.Replaces()
+	keepsRows := n.Appends() || n.Creates()
 	isOwnLoad := !d.graph.OnlyNew() && !d.spec.Finishes
 	repeats := func(e ledger.Entry) bool { return d.facts.Command.Repeats(e.Run) }
 	return keepsRows && isOwnLoad && slices.ContainsFunc(d.ledgerOf(n).SameName, repeats)

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"fletch/internal/base/files/ledger"
-	"fletch/internal/base/plan"
 )
 
 // chooseConsumed chooses the files that a run has read for any output, for a job with a position.
@@ -45,7 +44,7 @@ func (c *chooser) chooseConsumed() error {
 	return nil
 }
 
-// replacements returns the parts with which a redo upstream has replaced a vanished file.
+// replacements returns the parts with which a redo or a load upstream has replaced a vanished file.
 func (c *chooser) replacements(o *Output, r *ledger.Reading) ([]string, error) {
 	for _, u := range c.Upstreams {
 		for _, in := range r.Names {
@@ -54,11 +53,11 @@ func (c *chooser) replacements(o *Output, r *ledger.Reading) ([]string, error) {
 			if c.replaced[seen] {
 				return nil, nil
 			}
-			if fate, _ := u.Fate(e); fate != ledger.Live || e.Repair != plan.Redo || !c.covers(u, in.Name, e) {
+			if !u.IsRevision(e) || !c.covers(u, in.Name, e) {
 				continue
 			}
 			c.replaced[seen] = true
-			return c.newParts(o, u, e)
+			return c.newParts(o, u, e, seen.dir)
 		}
 	}
 	if !c.needsNoFile(r) {
@@ -74,11 +73,13 @@ type replacement struct {
 	dir    string
 }
 
-// newParts returns the listed parts of a redo upstream that no run has read. They can't be divided among several runs.
-func (c *chooser) newParts(o *Output, u *ledger.Upstream, redo *ledger.Entry) ([]string, error) {
+// newParts returns the listed parts of a revision upstream that no run has read, and that stand for the vanished ones
+// in a directory. They can't be divided among several runs.
+func (c *chooser) newParts(o *Output, u *ledger.Upstream, redo *ledger.Entry, dir string) ([]string, error) {
 	parts := slices.DeleteFunc(u.Parts(redo), func(name string) bool {
 		_, listed := c.listed[name]
-		return !listed || slices.ContainsFunc(c.readings[o].ByName[name], (*ledger.Reading).IsRead)
+		isOtherPartition := redo.ReplacesPartitions() && path.Dir(name) != dir
+		return !listed || isOtherPartition || slices.ContainsFunc(c.readings[o].ByName[name], (*ledger.Reading).IsRead)
 	})
 	isReplaced := func(in ledger.Input) bool {
 		isBeside := func(part string) bool { return path.Dir(part) == path.Dir(in.Name) }
@@ -86,7 +87,7 @@ func (c *chooser) newParts(o *Output, u *ledger.Upstream, redo *ledger.Entry) ([
 	}
 	for _, r := range c.readings[o].All {
 		if r.IsRead() && c.isOther(o, r) && slices.ContainsFunc(r.Names, isReplaced) {
-			return nil, c.Refuse("run %s has also read what the redo of %v has replaced", r.Entry.ID(), redo.Run)
+			return nil, c.Refuse("run %s has also read what %v has since replaced", r.Entry.ID(), redo.Run)
 		}
 	}
 	return parts, nil

@@ -102,7 +102,8 @@ func (c *chooser) covers(u *ledger.Upstream, part string, entries ...*ledger.Ent
 		for i := 0; fate == ledger.Live && i < len(e.Files); i++ {
 			name := u.Name + e.Files[i].Name
 			_, listed := c.listed[name]
-			missed, beside := !listed && e.Files[i].Rows > 0, path.Dir(name) == path.Dir(part)
+			missed := !listed && e.Files[i].Rows > 0 && u.HasPart(name)
+			beside := path.Dir(name) == path.Dir(part)
 			if missed && beside {
 				return false
 			}

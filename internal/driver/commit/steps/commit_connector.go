@@ -92,7 +92,7 @@ func (s connectorSink) beginCommit(
 	if steps.Written != nil && len(receipts) > 0 {
 		files, err = result(ctx, s.op, func() ([]plan.Written, error) { return steps.Written(ctx, s.id, receipts) })
 	}
-	if err != nil || !replacesPartitions(&s.op.Node) {
+	if err != nil || !s.op.ReplacesPartitions() {
 		return commit, steps, files, err
 	}
 	spared, err := commit.Overtaken(ctx)
@@ -101,8 +101,4 @@ func (s connectorSink) beginCommit(
 	}
 	isSpared := func(f plan.Written) bool { return spared[f.Replaces] }
 	return commit, steps.Sparing(slices.Sorted(maps.Keys(spared))), slices.DeleteFunc(files, isSpared), nil
-}
-
-func replacesPartitions(n *plan.Node) bool {
-	return n.WritesTable() && n.Connector.Effect == plan.Upserts
 }

@@ -150,11 +150,11 @@ func (l *lister) closeLedgers() (err error) {
 // isPlain reports whether the job has neither a name nor a position.
 func (j *Job) isPlain() bool { return !j.Graph.OnlyNew() && !j.Graph.Exclusive() }
 
-// noteLatestEntry lets the commit of a plain job see what has happened since the listing, if it overwrites rows of a
-// table. A directory has its own check.
+// noteLatestEntry lets the commit of a plain job see what has happened since the listing, if it overwrites rows. A
+// directory that is replaced as a whole has its own check.
 func (l *lister) noteLatestEntry(ctx context.Context, n *plan.Node) error {
-	overwrites := n.Replaces() || replacesPartitions(n)
-	if !overwrites || n.WritesFiles() || !l.facts.KeepsState[n.ID] {
+	overwrites := n.Replaces() && !n.WritesFiles() || n.ReplacesPartitions()
+	if !overwrites || !l.facts.KeepsState[n.ID] {
 		return nil
 	}
 	return l.withLedger(ctx, n, func(stored *ledger.Ledger) error {
@@ -184,7 +184,7 @@ func (l *lister) compareLedgers(ctx context.Context) error {
 	sinks := slices.Sorted(maps.Keys(l.ledgers))
 	for _, sink := range sinks {
 		n, v := &l.graph.Nodes[sink], l.facts.Ledgers[sink]
-		if l.graph.Repair() != "" || n.Replaces() || n.WritesFiles() && !n.Appends() {
+		if l.graph.Repair() != "" || n.Replaces() || n.Creates() {
 			continue
 		}
 		key := runs.OutputKey(l.graph, n)

@@ -134,6 +134,7 @@ func (l *lister) fillUpdate(u *plan.Update, n *plan.Node, position string) {
 	p := ledger.Proposal{Entry: l.entry(n), Seen: ledger.Unseen, Retry: d.Retries, Apart: d.Files.Apart}
 	p.Position, p.Ranges = position, ranges
 	p.Upserts, p.ErasesOthers = decide.Upserts(g, n), g.Adopt
+	p.Partitions = n.Sink.ReplacesPartitions
 	if u.Run == "" {
 		p.Name = ""
 	}

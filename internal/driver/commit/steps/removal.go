@@ -10,6 +10,7 @@ import (
 	"fletch/fault"
 	"fletch/internal/base/files/jobinput"
 	"fletch/internal/base/files/ledger"
+	"fletch/internal/base/files/publish"
 	"fletch/internal/base/plan"
 	"fletch/internal/driver/commit/repair"
 )
@@ -73,7 +74,11 @@ func (r *run) checkStaged(ctx context.Context, n *plan.Node, parts []plan.Part) 
 			if err != nil {
 				return named(n, err)
 			}
-			return r.unlessOutdated(ctx, n, seen, r.checkRemoval(ctx, n, commit.Run.Removal))
+			err = r.checkRemoval(ctx, n, commit.Run.Removal)
+			if err == nil && n.ReplacesPartitions() {
+				err = r.refusal(n, publish.CheckPartitions(ctx, commit, r.outputID(n), *n.Sink, parts))
+			}
+			return r.unlessOutdated(ctx, n, seen, err)
 		}
 		s := connectorSink{id: r.outputID(n), op: r.operator(n), to: r.location(n)}
 		receipts, _ := receiptsOf(parts)
@@ -81,7 +86,7 @@ func (r *run) checkStaged(ctx context.Context, n *plan.Node, parts []plan.Part) 
 		if err != nil {
 			return named(n, err)
 		}
-		if replacesPartitions(n) {
+		if n.ReplacesPartitions() {
 			err = commit.CheckPartitions(ctx, files)
 		}
 		if err == nil {

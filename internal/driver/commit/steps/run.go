@@ -234,7 +234,8 @@ func (r *run) decide(ctx context.Context, parts, quarantine map[int][]plan.Part)
 		n := r.sinkOf(o)
 		o.Parts, o.Quarantine = parts[n.ID], quarantine[n.ID]
 		o.Consumes, o.Update = []byte(r.location(n).Consumes), r.Updates[n.ID]
-		o.Inputs, o.Appends = r.inputs, n.Appends()
+		o.Inputs = r.inputs
+		o.Appends = n.Appends() || n.Sink.ReplacesPartitions
 		own = append(own, o)
 		failed := r.checkStaged(ctx, n, parts[n.ID])
 		if failed == nil {

@@ -280,7 +280,9 @@ func (m *Model) removes(t *Try, name string, next *state, added, removed []Row) 
 		isRepaired := t.Redoes != "" && r.Run == t.Redoes || t.Rebuilds && m.tries[r.Try].Job == t.Job || isGivenUp
 		o, isCovered := m.place(t.Source).offers[r.Record], !t.Selects(r.Record) || m.has(t, *next, r.Record)
 		isExact := isRepaired && (o.fate >= Withdrawn || o.from > t.start || t.GivesUp || isCovered)
-		if mayGo := isExact || (m.overwrites(t, r) || isUpserted) && !m.isLate(t, r, o.fate == 0 && !isCovered); !mayGo {
+		isBeside := func(a Row) bool { return a.Region == r.Region }
+		isReplaced := m.overwrites(t, r) && (t.ReplacesAll[name] || slices.ContainsFunc(added, isBeside))
+		if mayGo := isExact || (isReplaced || isUpserted) && !m.isLate(t, r, o.fate == 0 && !isCovered); !mayGo {
 			return violation("erased", name, r.Record)
 		}
 	}
