@@ -57,7 +57,7 @@ import (
 //   - those with the answers of a Pipe or a pool, unless their stage writes nothing else, broadcasts nothing, and gets
 //     the same input in every run.
 func Checkpoint[T any](in Dataset[T], name, version string) Dataset[T] {
-	out := in.d.forward("Checkpoint", reflect.TypeFor[T]())
+	out := in.d.forward("Checkpoint", reflect.TypeFor[T]()).keepingParts()
 	out.op().Checkpoint = &plan.Checkpoint{Name: name, Version: version}
 	return Dataset[T]{d: out}
 }

@@ -31,7 +31,7 @@ func (in dataset) enumerate(kv reflect.Type) dataset {
 
 // keep adds an exchange that stores the records in their order, in the columns of the type records. See plan.Node.Keeps.
 func (in dataset) keep(name string, typ reflect.Type, records *exec.Type) dataset {
-	out := in.exchange(name+".keep", typ, plan.UsesOrder, plan.Shuffle{Partitioning: plan.ByRange}, nil)
+	out := in.exchange(name+".keep", typ, plan.UsesOrder, plan.Shuffle{Partitioning: plan.ByRange}, nil).keepingParts()
 	op := out.op()
 	op.Role, op.Moved = plan.RoleKeep, records.Schema()
 	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream { return exec.Keep(t, op.ID, port, records) }

@@ -35,7 +35,7 @@ func (in dataset) repartition(typ reflect.Type, n int) dataset {
 // the input. Equal records keep the order of the input.
 //
 // An output that is written from the result has n parts, including the empty ones, and part i has partition i. Map,
-// Filter and the like may come in between. Each partition is one task, so it should be a small share of a large job.
+// Process, Checkpoint and the like may come in between. Each partition is one task, so it should be a small share of a large job.
 func PartitionBy[T any](in Dataset[T], n int, partition func(T) int, orders ...Order[T]) Dataset[T] {
 	f := isolated(partition)
 	choose := func(rec unsafe.Pointer) int { return f(*(*T)(rec)) }
@@ -62,4 +62,23 @@ func (in dataset) partitionBy(
 		return sorting.Sort(t, out.node, src, out.typ, held.NewOrder(t, out.node, columns(), 0), to)
 	}
 	return out
+}
+
+// keepingParts gives an exchange that stores its input in order the partitions of a PartitionBy upstream, if there is
+// one. Otherwise the planner would merge the small ones. It returns the exchange.
+func (in dataset) keepingParts() dataset {
+	from := in.op()
+	for len(from.Inputs) == 1 && from.Inputs[0] < from.ID {
+		from = in.job.ops[from.Inputs[0]]
+		if from.Exchange == nil {
+			continue
+		}
+		if from.Exchange.Partitioning == plan.ByFunction {
+			in.op().Exchange.Partitions = from.Exchange.Partitions
+		}
+		if !from.Keeps() && from.Checkpoint == nil {
+			break
+		}
+	}
+	return in
 }

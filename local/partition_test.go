@@ -41,6 +41,30 @@ func TestPartitionsAreParts(t *testing.T) {
 	}
 }
 
+// TestPartitionsSurviveStorage passes the partitions through each operator that stores its input in order.
+func TestPartitionsSurviveStorage(t *testing.T) {
+	type lines = engine.Dataset[string]
+	for name, store := range map[string]func(lines) lines{
+		"Checkpoint": func(in lines) lines { return engine.Checkpoint(engine.Checkpoint(in, "a", ""), "b", "") },
+		"Enumerate":  func(in lines) lines { return engine.Values(engine.Enumerate(in)) },
+		"its own Lookup": func(in lines) lines {
+			engine.NewLookup(engine.Count(in))
+			return pass(in, func(string) error { return nil })
+		},
+	} {
+		job, dir := engine.NewJob("stored"), filepath.Join(t.TempDir(), "out")
+		parted := engine.PartitionBy(engine.Range(job, 0, 4), 5, func(n int64) int { return 1 + 2*int(n%2) })
+		textio.Write(store(engine.Map(parted, decimalText)), dir)
+		if _, err := local.Run(t.Context(), job, local.Config{}); err != nil {
+			t.Fatal(err)
+		}
+		got := parts(files(t, dir))
+		if len(got) != 5 || got["part-00001.txt"] != "0\n2\n" || got["part-00003.txt"] != "1\n3\n" {
+			t.Errorf("after %s, the parts are %q", name, got)
+		}
+	}
+}
+
 func TestPartitionOutOfRange(t *testing.T) {
 	lines := func() engine.Dataset[string] {
 		numbers := engine.Range(engine.NewJob("range"), -1, 4)

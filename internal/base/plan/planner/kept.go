@@ -10,7 +10,7 @@ import (
 func (r *Rules) settleKept(g *plan.Graph, stages []plan.Stage, sc *scaler) error {
 	writers, most := map[int]int{}, map[int]int{} // by exchange: its writing stages, and the most splits or partitions that one reads
 	count := func(x int) int {
-		if g.Nodes[x].Checkpoint != nil {
+		if g.Nodes[x].Checkpoint != nil || g.Nodes[x].Exchange.Partitions > 0 {
 			return writers[x] * max(1, most[x])
 		}
 		return writers[x] * max(1, min(most[x], r.MaxAutoPartitions/writers[x]))
