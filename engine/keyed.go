@@ -106,7 +106,8 @@ func (in dataset) group(
 	out := in.scatter(name, typ, plan.UsesOrder, side, opts, err, wrong)
 	op := out.op()
 	op.Repeats, op.Results = true, exec.Lent
-	g := &group.Operator{Node: out.node, In: []*keyed.Side{side}, Out: out.typ, Call: f, Ordered: op.Exchange.Ordered}
+	g := &group.Operator{Node: out.node, In: []*keyed.Side{side}, Out: out.typ, Call: f, Callback: "yield"}
+	g.Ordered = op.Exchange.Ordered
 	if len(by) == 0 {
 		op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error { return g.Run(t, to, src) }
 		return out, g
@@ -146,7 +147,8 @@ func (in inputs) coGroup(name string, typ reflect.Type, f group.Grouper, isGiven
 	out, sides := in.addJoin(name, typ, plan.UsesOrder, opts)
 	out.require(isGiven, "the function is nil")
 	out.op().Results = exec.Lent
-	g := &group.Operator{Node: out.node, In: sides[:], Out: out.typ, Call: f, Ordered: out.job.ops[out.op().Inputs[0]].Exchange.Ordered}
+	g := &group.Operator{Node: out.node, In: sides[:], Out: out.typ, Call: f, Callback: "yield"}
+	g.Ordered = out.job.ops[out.op().Inputs[0]].Exchange.Ordered
 	out.op().Join = func(t *exec.Task, left, right exec.Source, to exec.Stream) error { return g.Run(t, to, left, right) }
 	return out, g
 }

@@ -22,7 +22,8 @@ type Lookup[K, V any] struct {
 //
 // Each process builds the table when a function first reads it, and its tasks share it. The tables that a task reads
 // may take an eighth of the process's memory. If they are larger, the job fails: use a join instead. The job also fails
-// if a key has different values. A lookup that depends on the state of a loop can be read only inside that loop.
+// if a key has different values. A lookup that depends on the state of a loop can be read only inside that loop,
+// and not by fileio.Process.
 func NewLookup[K, V any](pairs Dataset[KV[K, V]]) Lookup[K, V] {
 	return Lookup[K, V]{table: pairs.d.newLookup(reflect.TypeFor[KV[K, V]]())}
 }
@@ -39,7 +40,8 @@ func (l Lookup[K, V]) Get(t *Task, key K) (value V, ok bool) {
 }
 
 func (in dataset) newLookup(kv reflect.Type) *lookup.Operator {
-	all := in.gather("NewLookup", kv, plan.KeepsOrder)
+	all := in.gather("NewLookup", kv, plan.MakesOrder) // a table has no order
+	all.op().IsLookup = true
 	table := &lookup.Operator{Exchange: all.node, Pairs: all.typ}
 	all.job.lookups = append(all.job.lookups, table)
 	return table
@@ -57,9 +59,9 @@ func (j *Job) visibleLookups() lookups {
 }
 
 // dropLookupsOfRounds hides the lookups that depend on the state of the current loop from later operators.
-func (j *Job) dropLookupsOfRounds() {
-	j.lookups = slices.DeleteFunc(j.lookups, func(l *lookup.Operator) bool { return j.varies(l.Exchange) })
-}
+func (j *Job) dropLookupsOfRounds() { j.lookups = slices.DeleteFunc(j.lookups, j.variesLookup) }
+
+func (j *Job) variesLookup(l *lookup.Operator) bool { return j.varies(l.Exchange) }
 
 // exchanges returns the side inputs of the operator.
 func (all lookups) exchanges() (nodes []int) {
@@ -83,6 +85,9 @@ func (in dataset) withTask(
 	name string, typ reflect.Type, order plan.Order, isGiven bool, link func(t *Task, out dataset, to exec.Stream) exec.Stream,
 ) dataset {
 	visible := in.job.visibleLookups()
+	if len(visible) > 0 && in.op().IsIndirect { // its records can't be kept for the rounds of a loop
+		visible = slices.DeleteFunc(visible, in.job.variesLookup)
+	}
 	for _, l := range visible {
 		in = in.beside(dataset{job: in.job, node: l.Exchange})
 	}

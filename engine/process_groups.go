@@ -92,7 +92,8 @@ func (in dataset) processGroups(name string, kv, typ reflect.Type, f reducer, is
 // reducing gives the dataset's operator, a grouping, its function. It returns the dataset for the job.
 func (in dataset) reducing(g *group.Operator, typ reflect.Type, f reducer) dataset {
 	lookups := in.job.visibleLookups()
-	g.Quarantines = true
+	in.op().QuarantinesGroups = true
+	g.Callback = "emit"
 	g.Call = func(feed *exec.Feed) groupCall { return f(lookups.task(feed.Task(), in.op()), feed) }
 	if len(lookups) == 0 {
 		return in

@@ -2,13 +2,14 @@ package engine
 
 import (
 	"os"
+	"slices"
 
 	"fletch/internal/base/plan"
 )
 
 // AllowRereading declares that each run may read the sources of a dataset again, as with a lookup table. Without it, a
 // named run stops before it appends rows from input that an earlier run has read. A job that reads with OnlyNewFiles or
-// OnlyNewRows does not need it for its other sources.
+// OnlyNewRows does not need it for its other sources. For a [Lookup], pass the dataset that NewLookup gets.
 func AllowRereading[T any](in Dataset[T]) {
 	for _, source := range in.d.sources() {
 		source.Rereads = true
@@ -48,12 +49,16 @@ func (j *Job) graphWithFlags() *plan.Graph {
 	return g
 }
 
-// sources returns the sources that a dataset is computed from.
+// sources returns the sources that a dataset is computed from, other than through a Lookup.
 func (d dataset) sources() (sources []*plan.Input) {
 	if d.job == nil || len(d.job.errs) > 0 { // an operator with a mistake may have an input of another job
 		return nil
 	}
 	g := d.job.graph()
+	isLookup := func(side int) bool { return d.job.ops[side].IsLookup }
+	for i := range g.Nodes { // an operator may not read these at all, and a declaration must not reach unrelated sources
+		g.Nodes[i].Sides = slices.DeleteFunc(slices.Clone(g.Nodes[i].Sides), isLookup)
+	}
 	for _, id := range g.Ancestors(d.node) {
 		if source := g.Nodes[id].Source; source != nil {
 			sources = append(sources, source)

@@ -3,8 +3,11 @@ package local_test
 import (
 	"errors"
 	"fmt"
+	"io"
 	"iter"
+	"math"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -12,6 +15,9 @@ import (
 	"time"
 
 	"fletch/engine"
+	"fletch/fault"
+	"fletch/format/fileio"
+	"fletch/format/sink"
 	"fletch/format/textio"
 	"fletch/local"
 )
@@ -40,6 +46,14 @@ func TestLookupComparesAsKeys(t *testing.T) {
 	elsewhere := noon.In(time.FixedZone("east", 3600))
 	keys := engine.FromSlice(job, []key{{elsewhere, []string{"ab"}}, {noon, nil}, {noon, []string{"a", "b"}}})
 	if got, err := local.Collect(t.Context(), finding(keys, table)); err != nil || !slices.Equal(got, []int{2, 1}) {
+		t.Errorf("got %v: %v", got, err)
+	}
+}
+
+func TestLookupRepeatsNaN(t *testing.T) {
+	job, pair := engine.NewJob("NaN"), engine.Pair(int64(0), math.NaN())
+	table := engine.NewLookup(engine.FromSlice(job, []engine.KV[int64, float64]{pair, pair}))
+	if got, err := local.Collect(t.Context(), finding(engine.Range(job, 0, 1), table)); err != nil || len(got) != 1 {
 		t.Errorf("got %v: %v", got, err)
 	}
 }
@@ -101,6 +115,75 @@ func TestLargeLookup(t *testing.T) {
 			t.Errorf("%d records in %d bytes: %v", len(got), memory, err)
 		}
 	}
+}
+
+// TestIdleLookupsGiveWay reads ten tables in ten stages. The memory has room for one of them.
+func TestIdleLookupsGiveWay(t *testing.T) {
+	job := engine.NewJob("many")
+	var heap []uint64
+	measure := func(int64) error {
+		runtime.GC()
+		var stats runtime.MemStats
+		runtime.ReadMemStats(&stats)
+		heap = append(heap, stats.HeapAlloc)
+		return nil
+	}
+	keys := engine.Range(job, 0, 1)
+	for range 10 {
+		table := engine.NewLookup(engine.KeyBy(longLines(job, 11_000), func(line string) string { return line[:16] }))
+		found := finding(engine.Map(keys, func(int64) string { return strings.Repeat("0", 16) }), table)
+		keys = engine.Repartition(pass(engine.Map(found, func(string) int64 { return 0 }), measure), 1)
+	}
+	if _, err := local.CollectWith(t.Context(), keys, local.Config{MemoryBytes: leastMemory}); err != nil {
+		t.Fatal(err)
+	}
+	if len(heap) != 10 || heap[9] > heap[0]+20<<20 {
+		t.Errorf("the heap grows with the tables: %v", heap)
+	}
+}
+
+// TestUnreadLookups has operators that only wait for a lookup.
+func TestUnreadLookups(t *testing.T) {
+	accept := func(string) error { return nil }
+	dir := t.TempDir()
+	facts, others := filepath.Join(dir, "facts.txt"), filepath.Join(dir, "others.txt")
+	write(t, facts, "a\nb\n")
+	write(t, others, "x\n")
+	t.Run("AllowRereading does not reach its sources", func(t *testing.T) {
+		for run, stops := range []bool{false, true} {
+			job := engine.NewJob("rereads")
+			lines := textio.Read(job, facts)
+			engine.NewLookup(engine.Count(lines))
+			again := pass(textio.Read(job, others), accept)
+			engine.AllowRereading(again)
+			textio.WriteWith(engine.Union(lines, again), filepath.Join(dir, "out"), sink.Append())
+			_, err := local.Run(t.Context(), job, local.Config{RunID: fmt.Sprint("run", run)})
+			if fault.IsStop(err) != stops || !stops && err != nil {
+				t.Errorf("run %d: %v", run, err)
+			}
+		}
+	})
+	t.Run("their input is stored once", func(t *testing.T) {
+		lines := pass(textio.Read(engine.NewJob("stored"), facts), accept)
+		engine.NewLookup(engine.Count(lines))
+		_, done, err := local.CollectReport(t.Context(), pass(pass(pass(lines, accept), accept), accept), local.Config{})
+		if err != nil || len(done.Stages) != 3 {
+			t.Errorf("%d stages: %v", len(done.Stages), err)
+		}
+	})
+	t.Run("files are read in a loop", func(t *testing.T) {
+		job := engine.NewJob("files")
+		last := engine.Repeat(residues(job, 1), 2, func(state engine.Dataset[residue]) engine.Dataset[residue] {
+			engine.NewLookup(state)
+			return engine.Union(state, fileio.Process(job, facts, func(_ *engine.Task, _ fileio.File, _ io.Reader, emit func(residue)) error {
+				emit(residue{})
+				return nil
+			}))
+		})
+		if got, err := local.Collect(t.Context(), last); err != nil || len(got) != 3 {
+			t.Errorf("got %v: %v", got, err)
+		}
+	})
 }
 
 // decodedName counts how often it is decoded.

@@ -202,6 +202,35 @@ func TestGroupsAndRecordsAreQuarantined(t *testing.T) {
 	}
 }
 
+// TestResultsOfFailedGroupsHaveNoEffect has groups that fail after they have emitted more than the limit of failed
+// records, and more than a Limit wants.
+func TestResultsOfFailedGroupsHaveNoEffect(t *testing.T) {
+	echo := func() engine.Dataset[string] {
+		return engine.ProcessGroups(residues(engine.NewJob("echo"), 10_000),
+			func(_ *engine.Task, key int64, values iter.Seq[int64], emit func(string)) error {
+				for range values {
+					emit(fmt.Sprint(key))
+				}
+				if key < 2 {
+					return errBadRecord
+				}
+				return nil
+			})
+	}
+	checked := pass(echo(), func(line string) error {
+		if line < "2" {
+			return errBadRecord
+		}
+		return nil
+	})
+	for want, in := range map[int]engine.Dataset[string]{8000: checked, 50: engine.Limit(echo(), 50)} {
+		got, _, done, err := writeLines(t, in, local.Config{MaxFailedRecords: 2, Partitions: 1})
+		if err != nil || len(got) != want || got[0] != "2\n" || done.FailedRecords != 2 {
+			t.Errorf("%d records, want %d, and %d have failed: %v", len(got), want, done.FailedRecords, err)
+		}
+	}
+}
+
 // TestShareOfGroups has a reducer that emits nothing, so the share can only refer to its groups.
 func TestShareOfGroups(t *testing.T) {
 	for share, succeeds := range map[float64]bool{0.25: true, 0.15: false} {

@@ -18,8 +18,8 @@ import (
 
 // Run runs a job. It returns once the job's outputs are published, or an error that says why they are not. No output is
 // published before every task has succeeded. If publishing fails, the outputs that are already visible stay, and the error
-// names them. When ctx ends, the job is cancelled, and the error wraps the cause. The report has the warnings of the job's
-// inputs, outputs and tasks, even after an error, which the caller should show.
+// names them. When ctx ends, the job is cancelled, and the error wraps the cause. The report has warnings, which the
+// caller should show even after an error. Those of tasks are included only if the job has succeeded.
 //
 // The input - is os.Stdin, which only one job of a process can read. The output - is os.Stdout. It is printed after the
 // other outputs are published. If its reader has closed the pipe, the error wraps syscall.EPIPE.

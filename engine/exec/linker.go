@@ -35,6 +35,22 @@ func newLinker(p Program, t *Task, stage *plan.Stage, ports map[int]Port) *linke
 	return l
 }
 
+// consumersOfRoot returns the consumer of the root's records, which leaves out those that are quarantined.
+func (l *linker) consumersOfRoot() Stream {
+	t := l.task
+	if t.searchesGroups() {
+		return Stream{Consume: func(Vector) bool { return true }}
+	}
+	out := l.consumersOf(l.stage.Root)
+	if out.Consume != nil && (t.Search != nil || t.HasQuarantined()) {
+		out = filterQuarantined(t, l.program[l.stage.Root].Out, out)
+	}
+	if out.Consume != nil && t.CountsRecords {
+		out.Consume = t.countRecords(out.Consume)
+	}
+	return out
+}
+
 // consumersOf returns the consumer of a node's output, which feeds all nodes of the stage that read it.
 func (l *linker) consumersOf(node int) Stream {
 	var all []Stream

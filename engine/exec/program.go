@@ -20,6 +20,12 @@ type Operator struct {
 	Changes bool
 	// Results says who else uses the records that come out, besides those who use the operator's input.
 	Results Ownership
+	// QuarantinesGroups lets a job leave out the groups on which the function of a grouping fails.
+	QuarantinesGroups bool
+	// IsLookup marks the exchange of an engine.Lookup, which not all operators that have it as a side input read.
+	IsLookup bool
+	// IsIndirect marks a source whose records only its own task can use: see Indirect.
+	IsIndirect bool
 	// Permutes marks an exchange that emits exactly the records that it has moved.
 	Permutes bool
 	// Running is how many calls of the job's code run in this process. All operators of a job share it. None is added at run
@@ -88,13 +94,7 @@ func (p Program) Run(t *Task, stage *plan.Stage, ports map[int]Port, srcs ...Sou
 		t.end()
 	}()
 	l := newLinker(p, t, stage, ports)
-	root, out := p[stage.Root], l.consumersOf(stage.Root)
-	if out.Consume != nil && (t.Search != nil || t.HasQuarantined()) {
-		out = filterQuarantined(t, root.Out, out)
-	}
-	if out.Consume != nil && t.CountsRecords {
-		out.Consume = t.countRecords(out.Consume)
-	}
+	root, out := p[stage.Root], l.consumersOfRoot()
 	t.label(stage.Root)
 	if _, ok := srcs[0].(Runs); ok {
 		err = root.driveRuns(t, srcs, out)

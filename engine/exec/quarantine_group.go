@@ -9,11 +9,25 @@ import (
 	"fletch/internal/base/plan"
 )
 
+// A reducer that fails on a group may have emitted some of its results, and these must not be blamed for anything. So
+// a task searches for failing groups before it searches for records, and that search runs only the reducer. The values
+// of a group stream, so it can't be tried twice in a row. A second search tries the suspects again instead.
+
+// Subject is what a search looks for.
+type Subject uint8
+
+// The values of Subject.
+const (
+	FailingRecords Subject = iota
+	FailingGroups
+	SuspectGroups // the watched ones
+)
+
+// searchesGroups reports whether the run is a search for groups.
+func (t *Task) searchesGroups() bool { return t.Search != nil && t.Search.Subject != FailingRecords }
+
 // GroupFilter is to the groups of a reducer what quarantineFilter is to records: it leaves out those that are
 // quarantined, and in a search it finds those on which the reducer fails. A group is identified by its key.
-//
-// The values of a group stream, so a search can't try a group twice in a row. It marks a first failure as unconfirmed.
-// The attempt then searches again, and watches these keys.
 type GroupFilter struct {
 	task    *Task
 	keyer   *batch.RowKeyer
@@ -21,8 +35,12 @@ type GroupFilter struct {
 	scratch []byte
 }
 
-// NewGroupFilter returns the filter for the groups of one partition. The task's SetKey names the current one.
+// NewGroupFilter returns the filter for the groups of one partition, or nil if the root's groups can't be quarantined.
+// The task's SetKey names the current group.
 func NewGroupFilter(t *Task, keyer *batch.RowKeyer) *GroupFilter {
+	if t.MaxFailed == 0 || !t.program[t.root].QuarantinesGroups {
+		return nil
+	}
 	f := &GroupFilter{task: t, keyer: keyer}
 	before := t.Records
 	// A share of failed records refers to the groups, if the reducer emits fewer records than that.
@@ -30,7 +48,7 @@ func NewGroupFilter(t *Task, keyer *batch.RowKeyer) *GroupFilter {
 	return f
 }
 
-// Pass calls reduce unless the group with a key is quarantined. Size returns the number of the group's values.
+// Pass calls reduce unless the group with a key is left out. Size returns the number of the group's values.
 func (f *GroupFilter) Pass(key unsafe.Pointer, reduce func(), size func() int64) {
 	t := f.task
 	f.groups++
@@ -38,19 +56,22 @@ func (f *GroupFilter) Pass(key unsafe.Pointer, reduce func(), size func() int64)
 	if t.Search != nil || t.HasQuarantined() {
 		id = f.identify(key) // now, because the reducer may change the key
 	}
-	if t.Skips(id) || t.SearchIsOver() {
+	if t.Skips(id) || t.SearchIsOver() || f.isCleared(id) {
 		return
 	}
 	t.inGroup = true
 	var failure *OperatorError
-	if t.Search == nil {
-		reduce()
-	} else {
+	if t.searchesGroups() {
 		failure = t.try(reduce)
+	} else {
+		reduce()
 	}
 	t.inGroup = false
 	if failure != nil {
-		f.found(id, failure, size())
+		failed := NewFailedRecord(id, failure, t.key())
+		failed.Loss = Loss{Kind: LostGroup, Records: size()}
+		failure.Record = "" // its Group has the key
+		t.AbortOn(t.Search.add(&failed))
 	}
 }
 
@@ -60,16 +81,13 @@ func (f *GroupFilter) identify(key unsafe.Pointer) plan.RecordID {
 	return plan.Occurrence(xxh3.Hash128(f.scratch).Bytes(), 0)
 }
 
-// found adds the current group to the failing ones.
-func (f *GroupFilter) found(id plan.RecordID, failure *OperatorError, values int64) {
+// isCleared reports whether the run tries only the suspects again, and a group is none of them.
+func (f *GroupFilter) isCleared(id plan.RecordID) bool {
 	t := f.task
+	if t.Search == nil || t.Search.Subject != SuspectGroups {
+		return false
+	}
 	watched, err := t.Quarantined.Count(id)
 	t.AbortOn(err)
-	if watched == 0 {
-		t.Search.Unconfirmed = true
-	}
-	failed := NewFailedRecord(id, failure, t.key())
-	failed.Loss = Loss{Kind: LostGroup, Records: values}
-	failure.Record = "" // its Group has the key
-	t.AbortOn(t.Search.add(&failed))
+	return watched == 0
 }

@@ -51,8 +51,8 @@ type Failures struct {
 	Keep  func(*FailedRecord) error // gets each record; may be nil
 	// Guessed is set if an ID does not say which of the records with its content has failed.
 	Guessed bool
-	// Unconfirmed is set if a group has failed for the first time: see GroupFilter.
-	Unconfirmed bool
+	// Subject is what a search looks for.
+	Subject Subject
 	// Refusals makes a search look for records with OperatorError.Refused too, which takes ten times as long.
 	Refusals bool
 }

@@ -74,8 +74,8 @@ type Task struct {
 	Shared *State
 	// Kept holds what the attempts of a process share over the rounds of a loop. It is nil outside loops.
 	Kept *State
-	// SideState returns what the attempts of the process share about a side input, also across stages.
-	SideState func(exchange int) *State
+	// Sides holds the tables that the attempts of the process share, also across stages.
+	Sides *SideTables
 	// Fetches is set in a loop if some of the blocks that the task reads are on other workers.
 	Fetches bool
 	// ObservePart, unless it is nil, is called at the start of each part of a step that the stage's attempts may divide among them, such as

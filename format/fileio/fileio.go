@@ -89,6 +89,8 @@ func process[T any](job *engine.Job, op, pattern string, set []Option, f func(*e
 		in.Err = errors.Join(in.Err, errors.New("a file or an archive is quarantined as a whole: leave out source.KeepBeforeDamage"))
 	}
 	listed := engine.From(job, in)
+	program := job.Program()
+	program[len(program)-1].IsIndirect = true
 	return engine.Process(listed, func(t *engine.Task, _ entry, emit func(T)) error {
 		opened, _ := sources.Load(t.Coroutine())
 		s := opened.(*entries)

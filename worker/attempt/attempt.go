@@ -51,6 +51,7 @@ type Job struct {
 
 	sharedChecks jobChecks
 	shared       sharedStates
+	sides        exec.SideTables
 	checkpoints  checkpoints
 	columnChecks columnChecks
 	earlyEnds    sync.Map // its keys are earlyEnds
@@ -83,13 +84,12 @@ func (j *Job) Run(ctx context.Context, c *coro.Coroutine, spec Spec, done func(p
 		a.maxFailed = j.MaxFailed
 	}
 	a.kept = j.joinLoop(&j.Stages[spec.Task.Stage])
-	a.sides = j.joinSides(&j.Stages[spec.Task.Stage])
+	j.sides.Enter(j.Stages, &j.Stages[spec.Task.Stage])
 	leaveResources := j.Program.Enter(j.Stages, spec.Task.Stage, &j.Ledger)
 	defer func() {
 		leaveResources()
 		j.leave(spec.Task.Stage)
 		j.leaveLoop(a.kept)
-		j.leaveSides(a.sides)
 		a.found.close()
 		done(a.result, a.err)
 	}()
@@ -108,8 +108,7 @@ type attempt struct {
 	coroutine *coro.Coroutine
 	spec      Spec
 	shared    *sharedState
-	kept      *sharedState       // nil outside loops
-	sides     map[int]*sideState // by exchange
+	kept      *sharedState // nil outside loops
 	maxFailed int
 
 	runs   int       // so far
@@ -154,6 +153,13 @@ func (a *attempt) searchFailedRecords() (runAgain bool) {
 	if !searchHelps && !wrongGuess {
 		return false
 	}
+	if a.mayHaveFailedGroups() {
+		failed := a.err
+		if a.searchFailedGroups(); a.err != nil || a.found.groups.Count > 0 {
+			return a.err == nil
+		}
+		a.err = failed
+	}
 	refusals := a.found.Refusals || failure != nil && failure.Refused
 	if a.found.mayRetract() { // a wrong guess can also make another record fail
 		a.found.retract(a.job.TempDir)
@@ -161,16 +167,9 @@ func (a *attempt) searchFailedRecords() (runAgain bool) {
 	a.found.Refusals = refusals
 	failed, search, before := a.err, &a.found.Failures, a.found.Count
 	a.runOnce(a.newRun(search))
-	for a.err == nil && search.Unconfirmed && len(a.found.retracted) < maxRetractions {
-		a.found.retract(a.job.TempDir)
-		a.found.Refusals = refusals
-		a.runOnce(a.newRun(search))
-	}
 	switch {
 	case a.err != nil && (fault.ClassOf(a.err) != fault.User || exec.DamageOf(a.err) != nil):
 		// The search did not finish.
-	case search.Unconfirmed: // other groups fail each time
-		a.err = failed
 	case search.Count == before && !wrongGuess: // no single record causes the failure, or it was temporary
 		a.err = failed
 	case a.maxFailed == 0:
@@ -181,6 +180,32 @@ func (a *attempt) searchFailedRecords() (runAgain bool) {
 		return true
 	}
 	return false
+}
+
+// mayHaveFailedGroups reports whether the stage begins with a reducer whose failing groups remain to be found.
+func (a *attempt) mayHaveFailedGroups() bool {
+	root := a.job.Program[a.job.Stages[a.spec.Task.Stage].Root]
+	return root.QuarantinesGroups && a.maxFailed > 0 && !a.found.searchedGroups
+}
+
+// searchFailedGroups finds the groups on which the reducer fails twice. It precedes all searches for records. Afterwards
+// a.err says why the attempt can't go on, or is nil.
+func (a *attempt) searchFailedGroups() {
+	f := &a.found
+	f.searchedGroups = true
+	f.Subject = exec.FailingGroups
+	a.runOnce(a.newRun(&f.Failures))
+	if a.err != nil || f.Count == 0 {
+		f.forgetFailures(a.job.TempDir)
+		return
+	}
+	f.retract(a.job.TempDir) // the next search watches them
+	f.groupList.stored.dir = a.job.TempDir
+	f.groups = exec.Failures{Keep: f.groupList.add, Subject: exec.SuspectGroups}
+	a.runOnce(a.newRun(&f.groups))
+	if a.err == nil && f.groups.Count > a.maxFailed {
+		a.err = exec.TooManyFailed(f.groups.First, a.maxFailed)
+	}
 }
 
 // runOnce does one run. It records the outcome even if user code ends the goroutine.

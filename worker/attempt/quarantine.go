@@ -24,6 +24,10 @@ type findings struct {
 	list          failedList
 	damage        map[int]*exec.Damage // by the index of the file in the split; nil until the files were inspected
 
+	searchedGroups bool
+	groups         exec.Failures // on which the reducer fails; no retraction affects them
+	groupList      failedList
+
 	retracted      []failedList // of the searches whose guesses were not confirmed; later runs watch these contents
 	retractedCount int64        // of their records
 }
@@ -47,8 +51,17 @@ func (f *findings) forgetFailures(dir string) {
 	f.Failures, f.list = exec.Failures{Keep: f.list.add}, failedList{stored: scratch{dir: dir}}
 }
 
+// each calls visit with the groups and the records that the next run skips.
+func (f *findings) each(t *exec.Task, visit func(entry) error) error {
+	if err := f.groupList.each(t, visit); err != nil {
+		return err
+	}
+	return f.list.each(t, visit)
+}
+
 func (f *findings) close() {
 	f.list.stored.close()
+	f.groupList.stored.close()
 	for i := range f.retracted {
 		f.retracted[i].stored.close()
 	}
@@ -67,7 +80,7 @@ func (r *run) openQuarantine() error {
 	if t.Quarantined = &r.skip; t.Search == nil && !t.Sampled {
 		r.rejected.stored.dir, t.Rejected.Keep = r.job.TempDir, r.rejected.add
 	}
-	n := int64(len(r.spec.Quarantined) + r.found.Count)
+	n := int64(len(r.spec.Quarantined) + r.found.Count + r.found.groups.Count)
 	for _, p := range r.orders.Skip {
 		n += p.Rows
 	}
@@ -91,7 +104,7 @@ func (r *run) openQuarantine() error {
 				return err
 			}
 		}
-		return r.found.list.each(t, func(e entry) error { return r.skip.add(e.id()) })
+		return r.found.each(t, func(e entry) error { return r.skip.add(e.id()) })
 	})
 }
 
@@ -105,7 +118,7 @@ func (r *run) closeQuarantine() {
 // writes none, because another stage reads the same records.
 func (r *run) writeQuarantine(result *plan.Result) (err error) {
 	t := r.task
-	inline, first := t.MaxFailed <= plan.MaxInlineRecords, slices.Concat(t.Rejected.First, r.found.First)
+	inline, first := t.MaxFailed <= plan.MaxInlineRecords, slices.Concat(t.Rejected.First, r.found.groups.First, r.found.First)
 	if !inline {
 		result.Metrics.Records = t.Records
 	}
@@ -126,8 +139,8 @@ func (r *run) writeQuarantine(result *plan.Result) (err error) {
 		return e.line()
 	})
 	if q.Lost != (plan.Lost{}) && r.job.Graph.Copy() != nil { // it may replace the only file that has this data
-		return fault.WithClass(fault.Permanent, fmt.Errorf("a job with sink.CopyOf can't quarantine damaged files or long records, because the copy would lack them: "+
-			"repair the file, or raise --max-line\n%w", errors.Join(first...)))
+		return fault.WithClass(fault.Permanent, fmt.Errorf("a job with sink.CopyOf can't quarantine damaged files, long records or groups, "+
+			"because the copy would lack them: repair the file, raise --max-line, or fix the reducer\n%w", errors.Join(first...)))
 	}
 	if err == nil && !inline {
 		q.IDs, err = r.stageQuarantine("-ids", func(e entry) []byte { id := e.id(); return id[:] })
@@ -147,7 +160,7 @@ func (r *run) writeQuarantine(result *plan.Result) (err error) {
 // addSkipped adds those findings to the rejected records that this run has skipped. The others did not come up in this run: perhaps a
 // function wanted no more records before, or a sum of floats differed in its last bits.
 func (r *run) addSkipped() error {
-	return r.found.list.each(r.task, func(e entry) error {
+	return r.found.each(r.task, func(e entry) error {
 		if missing, err := r.skip.Take(e.id()); missing || err != nil {
 			return err
 		}

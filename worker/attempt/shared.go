@@ -15,7 +15,6 @@ type sharedStates struct {
 	sync.Mutex
 	stages  map[int]*sharedState
 	loops   map[int]*sharedState // by loop: what outlasts its rounds
-	sides   map[int]*sideState   // by exchange: what is built from a side input
 	expired map[int]int          // by loop: the latest plan.Orders.BlocksFrom
 }
 

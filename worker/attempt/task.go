@@ -53,7 +53,7 @@ func (r *run) newTask(search *exec.Failures) *exec.Task {
 		KeptPartition: func(exchange int) int { return plan.KeptPartition(j.Stages, stage, exchange, r.task.Ordinal) },
 		SideInput:     r.side,
 		Shared:        &r.shared.state,
-		SideState:     func(exchange int) *exec.State { return &r.sides[exchange].state },
+		Sides:         &j.sides,
 	}
 	if spec.Task.Hi > 0 {
 		t.Origin = spec.Task.Lo

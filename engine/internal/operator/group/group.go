@@ -22,8 +22,8 @@ type Operator struct {
 	Call Grouper
 	// Ordered makes keys come in increasing order. Otherwise they come in the order of their hashes, which is the same in every run.
 	Ordered bool
-	// Quarantines lets a job leave out the groups on which the function fails.
-	Quarantines bool
+	// Callback is the name of the function that takes the results, for messages.
+	Callback string
 }
 
 // Run groups one partition of each input.
@@ -80,11 +80,11 @@ func (g *Operator) feed(t *exec.Task, lefts, rights *groupStream, normalise bool
 	t.SetKey(func() any { return keyType.Interface(key) })
 	out := exec.StateOf[results](t.RunState())
 	if out.Feed == nil {
-		out.Feed = exec.NewFeed(t, g.Node, "yield", g.Out, to)
+		out.Feed = exec.NewFeed(t, g.Node, g.Callback, g.Out, to)
 	}
 	call := g.Call(out.Feed)
-	if g.Quarantines && t.MaxFailed > 0 {
-		call = filtered(exec.NewGroupFilter(t, keyer), call)
+	if filter := exec.NewGroupFilter(t, keyer); filter != nil {
+		call = filtered(filter, call)
 	}
 	for !lefts.ended() || !rights.ended() {
 		t.Advance()

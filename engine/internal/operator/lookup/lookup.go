@@ -42,8 +42,8 @@ func (o *Operator) Open(t *exec.Task) *Reader {
 	caller := t.Node()
 	row := t.EnterMany(o.Exchange) // the current record is not to blame for the table
 	source := t.SwapSource(nil)
-	table := o.shared(t)
-	o.count(t, table)
+	shared := exec.SharedSide(t, o.Exchange, func(take func(int64)) (*table, error) { return o.build(t, take) })
+	o.count(t, shared)
 	t.SwapSource(source)
 	t.Enter(caller)
 	t.SetRow(row)
@@ -51,9 +51,9 @@ func (o *Operator) Open(t *exec.Task) *Reader {
 	key, value := o.Pairs.Type.Field(0), o.Pairs.Type.Field(1)
 	r := &Reader{
 		Key:    layout.Of(key.Type).Make(1).First,
-		table:  table,
+		table:  shared,
 		keyer:  o.newKeyer(t),
-		values: o.Pairs.Values(table.records.First).Field(value.Offset),
+		values: o.Pairs.Values(shared.records.First).Field(value.Offset),
 		clone:  clone.Of(value.Type),
 	}
 	if r.clone != nil {

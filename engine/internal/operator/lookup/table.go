@@ -5,7 +5,6 @@ import (
 	"reflect"
 
 	"fletch/engine/exec"
-	"fletch/internal/base/data/budget"
 	"fletch/internal/base/text/units"
 )
 
@@ -19,8 +18,8 @@ type table struct {
 // indexBytes is the memory of a slot of the index, if the map is half full.
 const indexBytes = 56
 
-// build reads a table. It never waits for memory, because the tasks that hold some may be waiting for the table.
-func (o *Operator) build(t *exec.Task, memory *budget.Common) (*table, error) {
+// build reads a table, and calls takeShared with its memory.
+func (o *Operator) build(t *exec.Task, takeShared func(bytes int64)) (*table, error) {
 	x := new(table)
 	take := func(bytes int64) error {
 		t.Advance()
@@ -28,7 +27,7 @@ func (o *Operator) build(t *exec.Task, memory *budget.Common) (*table, error) {
 		if err := checkSize(t, x.bytes); err != nil {
 			return err
 		}
-		memory.Must(bytes)
+		takeShared(bytes)
 		return nil
 	}
 	var err error
@@ -61,13 +60,18 @@ func (o *Operator) addKeys(t *exec.Task, x *table) (bytes int64, _ error) {
 		case !isKnown:
 			x.index[string(encoded)] = i
 			bytes += int64(len(encoded))
-		case !reflect.DeepEqual(field(first, 1), field(i, 1)):
+		case !isSame(field(first, 1), field(i, 1)):
 			return 0, t.Blame(fmt.Errorf("the key %s has two values, %s and %s: "+
 				"choose one for each key first, as with DistinctBy or Reduce, or collect them with agg.List",
 				exec.Excerpt(field(i, 0)), exec.Excerpt(field(first, 1)), exec.Excerpt(field(i, 1))), nil)
 		}
 	}
 	return bytes, nil
+}
+
+// isSame reports whether it does not matter which of two values the table has. NaN is not even deeply equal to itself.
+func isSame(a, b any) bool {
+	return reflect.DeepEqual(a, b) || fmt.Sprintf("%#v", a) == fmt.Sprintf("%#v", b)
 }
 
 // checkSize returns an error if a task's tables are too large. That does not depend on what other tasks hold.

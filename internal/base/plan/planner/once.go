@@ -17,13 +17,12 @@ import (
 // computeOnce connects the spare exchanges that are needed, and returns the resulting graph and its stages.
 func (r *Rules) computeOnce(j Job, stages []plan.Stage) (*plan.Graph, []plan.Stage, error) {
 	g := j.Graph
-	if r.Scale == (Scale{}) || len(neededSpares(g, stages, &j)) == 0 {
+	if r.Scale == (Scale{}) || len(neededSpares(g, stages, &j, make([]bool, len(g.Nodes)))) == 0 {
 		return g, stages, nil
 	}
 	beforeStored := r.beforeStoredPasses(j, stages)
 	for {
-		needed := neededSpares(g, stages, &j)
-		needed = slices.DeleteFunc(needed, func(spare int) bool { return beforeStored[spare+1] })
+		needed := neededSpares(g, stages, &j, beforeStored)
 		if len(needed) == 0 {
 			return g, stages, nil
 		}
@@ -35,8 +34,9 @@ func (r *Rules) computeOnce(j Job, stages []plan.Stage) (*plan.Graph, []plan.Sta
 	}
 }
 
-// neededSpares returns the spare exchanges of the operators that make a stage repeat the work of an earlier pass.
-func neededSpares(g *plan.Graph, stages []plan.Stage, j *Job) (spares []int) {
+// neededSpares returns the spare exchanges of the operators that make a stage repeat the work of an earlier pass,
+// except for the exempt operators. Of several in a row it returns the first, which may be enough for all.
+func neededSpares(g *plan.Graph, stages []plan.Stage, j *Job, exempt []bool) (spares []int) {
 	// The run that has sealed a checkpoint may not have quarantined records. See beforeStoredPasses for the other case.
 	beforeSeal := leadsTo(g, func(n *plan.Node) bool { return g.StoredOf(n.ID) != nil && g.StoredOf(n.ID).Seal != nil })
 	for i := range stages {
@@ -46,13 +46,20 @@ func neededSpares(g *plan.Graph, stages []plan.Stage, j *Job) (spares []int) {
 		}
 		isCompared := j.Quarantines && s.Loop == 0 && isRepeatable(g, plan.CountedElsewhere(stages, s))
 		waiting := afterPreviousPass(g, stages, s)
+		afterSpare := map[int]bool{}
 		for _, id := range s.Nodes {
+			inputs := g.Nodes[id].Inputs
+			afterSpare[id] = len(inputs) == 1 && afterSpare[inputs[0]]
+			if afterSpare[id] || exempt[id] {
+				continue
+			}
 			if !g.HasSpare(id) || isStored(&g.Nodes[g.Nodes[id].Inputs[0]], s, &j.Facts) {
 				continue
 			}
 			waits := slices.ContainsFunc(g.Nodes[id].Sides, func(side int) bool { return waiting[side] })
 			if waits && (!isCompared || beforeSeal[id]) {
 				spares = append(spares, id-1)
+				afterSpare[id] = true
 			}
 		}
 	}
