@@ -52,7 +52,7 @@ func Library(op string) string {
 	called := ""
 	for _, pc := range pcs[:runtime.Callers(2, pcs[:])] {
 		f := frameAt(pc)
-		if !inFletch(f) {
+		if !inFletch(f) || strings.HasSuffix(f.File, "_test.go") { // the tests of formats are jobs
 			break
 		}
 		called = f.Function
