@@ -97,7 +97,7 @@ func GraphBytes(g *Graph) int64 {
 			n += TextBytes(node.Source.Patterns)
 		}
 		if node.Sink != nil {
-			n += int64(len(node.Sink.Path) + len(node.Sink.CopyOf) + len(node.Sink.Suffix))
+			n += int64(len(node.Sink.Path) + len(node.Sink.CopyOf) + len(node.Sink.Suffix) + len(node.Sink.Dialect))
 		}
 	}
 	return n

@@ -20,7 +20,7 @@ func (n *Node) bare() Node {
 		b.Source = &in
 	}
 	if b.Sink != nil {
-		b.Sink = &Location{Suffix: b.Sink.Suffix}
+		b.Sink = &Location{Suffix: b.Sink.Suffix, Dialect: b.Sink.Dialect}
 	}
 	if b.Calls != nil {
 		b.Calls = &Calls{Concurrency: b.Calls.Concurrency}

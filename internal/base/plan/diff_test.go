@@ -26,6 +26,7 @@ func TestDiffNamesFirstOperator(t *testing.T) {
 		{"inputs", func(g *plan.Graph) { g.Nodes[4].Inputs = []int{1} }, "operator 4 is csvio.Write (jobs/job.go:3), it was submitted as csvio.Write (jobs/job.go:3): inputs [1] instead of [2]"},
 		{"number of paths", func(g *plan.Graph) { g.Nodes[0].Source.Patterns = []string{"a", "b"} }, "operator 0 is"},
 		{"shuffle", func(g *plan.Graph) { g.Nodes[2].Exchange.Partitions = 9 }, `shuffle {"partitioning":0,"partitions":9,"combine":true} instead of {"partitioning":0,"combine":true}`},
+		{"dialect", func(g *plan.Graph) { g.Nodes[3].Sink.Dialect = "tabs" }, "operator 3 is"},
 		{"suffix", func(g *plan.Graph) { g.Nodes[3].Sink.Suffix = ".txt" }, "operator 3 is"},
 		{"fewer", func(g *plan.Graph) { g.Nodes = g.Nodes[:4] }, "operator 4 is missing, it was submitted as csvio.Write (jobs/job.go:3)"},
 		{"more", func(g *plan.Graph) { g.Nodes = append(g.Nodes, plan.Node{ID: 5, Op: "Map"}) }, "operator 5 is Map, it was not submitted"},

@@ -17,6 +17,10 @@ type Location struct {
 	Mode   Mode   `json:"mode,omitempty"`
 	// ReplacesPartitions makes an Append remove the earlier files from each directory of By that it writes.
 	ReplacesPartitions bool `json:"replaces_partitions,omitempty"`
+	// Dialect describes what readers must know about the parts besides their suffix, such as the delimiter of CSV. It
+	// is empty for a format's default. All parts of an output have the same one. Outputs store the text and errors show
+	// it, so it must not change between releases.
+	Dialect string `json:"dialect,omitempty"`
 	// By lists the partition columns, whose values are stored in directory names instead of the files: country=DE/part-00000.csv.
 	By []string `json:"by,omitempty"`
 	// FileBytes is the size of each file, FileRows its number of rows, and Files the number of files. At most one is set. Without them, each run

@@ -1886,6 +1886,7 @@ type Location struct {
 	ByManifest         bool                   `protobuf:"varint,11,opt,name=by_manifest,json=byManifest,proto3" json:"by_manifest,omitempty"`
 	Members            [][]byte               `protobuf:"bytes,12,rep,name=members,proto3" json:"members,omitempty"`
 	ReplacesPartitions bool                   `protobuf:"varint,13,opt,name=replaces_partitions,json=replacesPartitions,proto3" json:"replaces_partitions,omitempty"`
+	Dialect            string                 `protobuf:"bytes,14,opt,name=dialect,proto3" json:"dialect,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -2009,6 +2010,13 @@ func (x *Location) GetReplacesPartitions() bool {
 		return x.ReplacesPartitions
 	}
 	return false
+}
+
+func (x *Location) GetDialect() string {
+	if x != nil {
+		return x.Dialect
+	}
+	return ""
 }
 
 type FileRange struct {
@@ -4581,7 +4589,7 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\acombine\x18\x03 \x01(\bR\acombine\x12\x18\n" +
 	"\aordered\x18\x04 \x01(\bR\aordered\x12\x12\n" +
 	"\x04thin\x18\x05 \x01(\bR\x04thin\x12\x1a\n" +
-	"\boptional\x18\x06 \x01(\bR\boptional\"\xe3\x02\n" +
+	"\boptional\x18\x06 \x01(\bR\boptional\"\xfd\x02\n" +
 	"\bLocation\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\fR\x04path\x12\x16\n" +
 	"\x06suffix\x18\x02 \x01(\tR\x06suffix\x12\x12\n" +
@@ -4598,7 +4606,8 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\vby_manifest\x18\v \x01(\bR\n" +
 	"byManifest\x12\x18\n" +
 	"\amembers\x18\f \x03(\fR\amembers\x12/\n" +
-	"\x13replaces_partitions\x18\r \x01(\bR\x12replacesPartitions\"\xf3\x01\n" +
+	"\x13replaces_partitions\x18\r \x01(\bR\x12replacesPartitions\x12\x18\n" +
+	"\adialect\x18\x0e \x01(\tR\adialect\"\xf3\x01\n" +
 	"\tFileRange\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\fR\x04path\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x16\n" +

@@ -56,7 +56,9 @@ func findCopied(ctx context.Context, g *plan.Graph, splits map[int][]plan.Split)
 	if err != nil {
 		return err
 	}
-	if appending := (plan.Location{Mode: plan.Append, Suffix: sink.Sink.Suffix, By: sink.Sink.By}); original.Manifest.CheckCompatible("", appending) != nil {
+	appending := plan.Location{Mode: plan.Append, Suffix: sink.Sink.Suffix, By: sink.Sink.By}
+	appending.Dialect = original.Manifest.Dialect // a copy is the way to change it
+	if original.Manifest.CheckCompatible("", appending) != nil {
 		return fault.Permanentf("it has parts such as %s, so the job that appends to it could not go on: give the copy the same format, and the same sink.By",
 			original.Manifest.Parts[0].Name)
 	}

@@ -33,6 +33,8 @@ type Manifest struct {
 	Parts []Part `json:"parts"`
 	Rows  int64  `json:"rows"`
 	Bytes int64  `json:"bytes"`
+	// Dialect is the plan.Location.Dialect of all parts.
+	Dialect string `json:"dialect,omitempty"`
 	// Members are plan.Location.Members of the latest job that had any and has written rows.
 	Members []string `json:"members,omitempty"`
 	// Quarantine is the file with the job's quarantined records. It is nil if there are none.
@@ -109,6 +111,7 @@ func (m Manifest) Encode() []byte {
 // Extended returns the manifest of an output after parts were added. It leaves out earlier parts that are no longer there.
 func (m Manifest) Extended(added Manifest, there func(name string) bool) Manifest {
 	all := Manifest{Job: added.Job, Parts: []Part{}, Quarantine: added.Quarantine, Consumed: m.Consumed, State: m.State}
+	all.Dialect = added.Dialect
 	all.Members = m.Members
 	if added.Rows > 0 && len(added.Members) > 0 {
 		all.Members = added.Members

@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"cmp"
 	"fmt"
 	"io/fs"
 	"strings"
@@ -36,10 +37,22 @@ func (m Manifest) CheckCompatible(path string, loc plan.Location) error {
 	}
 	there := m.Parts[0].Name
 	if strings.HasSuffix(there, loc.Suffix) && strings.Contains(there, "/") == (len(loc.By) > 0) {
-		return nil
+		return m.checkDialect(path, loc.Dialect)
 	}
 	return fault.WithClass(fault.Permanent, fmt.Errorf("output %s has parts such as %s: a job can only add parts of the same format, "+
 		"and in directories of the same columns: choose another output", path, there))
+}
+
+// checkDialect refuses to add parts that need other options to be read than the present ones.
+func (m Manifest) checkDialect(path, dialect string) error {
+	if m.Dialect == dialect {
+		return nil
+	}
+	const standard = "the format's defaults"
+	return fault.Permanentf("output %s was written with %s, but the job would add parts with %s, "+
+		"so they could not be read together: write them the same way, choose another output, "+
+		"or first convert this one with sink.Replace() and sink.CopyOf",
+		path, cmp.Or(m.Dialect, standard), cmp.Or(dialect, standard))
 }
 
 // ErrQuarantined refuses a copy in place that would remove quarantined records.

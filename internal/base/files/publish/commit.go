@@ -18,6 +18,7 @@ import (
 type Commit struct {
 	*ledger.Commit
 	job     string
+	dialect string
 	members []string
 	present manifest.Manifest
 }
@@ -38,7 +39,7 @@ func BeginCommit(
 		return nil, err
 	}
 	c.SetQuarantine(quarantine)
-	return &Commit{Commit: c, job: job, members: loc.Members, present: m}, nil
+	return &Commit{Commit: c, job: job, dialect: loc.Dialect, members: loc.Members, present: m}, nil
 }
 
 // Choose returns which of the job's files the commit adds, and which of the output's present ones it removes: those of
@@ -85,6 +86,7 @@ func (c *Commit) Complete(
 	for i := 0; i < len(pages) && err == nil; i++ {
 		err = write(manifest.PageName(pages[i].ID), contentOf(pages[i].Content))
 	}
+	added.Dialect = c.dialect
 	added.Members = c.members
 	return c.Manifest.Extended(added, stays), err
 }

@@ -188,6 +188,8 @@ type Output struct {
 	Update     *plan.Update `json:"update,omitempty"`
 	Inputs     []byte       `json:"inputs,omitempty"`  // unless they are those of the run
 	Appends    bool         `json:"appends,omitempty"` // the job that commits it may have another mode
+	Suffix     string       `json:"suffix,omitempty"`  // of the parts; the job that commits them may have other options
+	Dialect    string       `json:"dialect,omitempty"` // likewise
 	Code       string       `json:"code,omitempty"`    // of the try, as in plan.RunSpec
 }
 

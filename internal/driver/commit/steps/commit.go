@@ -1,6 +1,7 @@
 package steps
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -105,6 +106,8 @@ func (r *run) commitDecided(ctx context.Context, n *plan.Node, o runs.Output, re
 	}
 	to := *n.Sink
 	to.Consumes, to.Update, to.Inputs = string(o.Consumes), o.Update, string(o.Inputs)
+	to.Suffix = cmp.Or(o.Suffix, to.Suffix) // older records have none
+	to.Dialect = o.Dialect
 	switch {
 	case o.Appends:
 		to.Mode = plan.Append

@@ -236,6 +236,8 @@ func (r *run) decide(ctx context.Context, parts, quarantine map[int][]plan.Part)
 		o.Consumes, o.Update = []byte(r.location(n).Consumes), r.Updates[n.ID]
 		o.Inputs = r.inputs
 		o.Appends = n.Appends() || n.Sink.ReplacesPartitions
+		o.Suffix = n.Sink.Suffix
+		o.Dialect = n.Sink.Dialect
 		own = append(own, o)
 		failed := r.checkStaged(ctx, n, parts[n.ID])
 		if failed == nil {
