@@ -12,6 +12,9 @@ import (
 
 	"fletch/connector"
 	"fletch/engine"
+	"fletch/format/csvio"
+	"fletch/format/sink"
+	"fletch/internal/base/files/publish"
 	"fletch/local"
 )
 
@@ -33,6 +36,36 @@ func TestLaterRunCompletesTheCommit(t *testing.T) {
 		p.run(named(names[0]), "")
 		p.expect("a b c")
 		p.expectTidy()
+	}
+}
+
+// Staged parts keep their suffix and their dialect, although the job that commits them has other options.
+func TestCompletedCommitKeepsTheDialect(t *testing.T) {
+	first, table := newDatabase(), newDatabase()
+	dir := filepath.Join(t.TempDir(), "out")
+	try := func(options ...sink.Option) error {
+		job := engine.NewJob("dialect")
+		lines := engine.FromSlice(job, []string{"a"})
+		first.write(lines, "first")
+		table.write(lines, "table")
+		csvio.WriteWith(lines, dir, options...)
+		_, err := local.Run(t.Context(), job, named(monday))
+		return err
+	}
+	table.refuse(errBug)
+	if err := try(csvio.WriteDelimiter('\t')); err == nil {
+		t.Fatal("the table has not refused its records")
+	}
+	table.refuse(nil)
+	if _, err := os.Stat(dir); err == nil {
+		t.Fatal("the directory was published first")
+	}
+	if err := try(); err != nil {
+		t.Fatal(err)
+	}
+	m, err := publish.ManifestAt(t.Context(), dir)
+	if err != nil || m.Dialect != `csvio.WriteDelimiter('\t')` || filepath.Ext(m.Parts[0].Name) != ".tsv" {
+		t.Errorf("the manifest is %+v, error %v", m, err)
 	}
 }
 

@@ -62,29 +62,32 @@ func newSource(typ reflect.Type, pattern string, set []Option) form.Source {
 // name, Job.Err reports it.
 func Write[T any](in engine.Dataset[T], dir string) { WriteWith(in, dir) }
 
-// WriteWith is Write with options: see package sink.
+// WriteWith is Write with options: those of package sink, and WriteDelimiter, WriteNoHeader, WriteNull,
+// WriteByteOrderMark and InertFormulas. A job can append to an output only with the first four as they were before.
 func WriteWith[T any](in engine.Dataset[T], dir string, options ...sink.Option) {
 	engine.To(in, engine.Sink[T](newSink(reflect.TypeFor[T](), dir, options)))
 }
 
 func newSink(typ reflect.Type, dir string, options []sink.Option) form.Sink {
-	out := form.Sink{Op: writeOp, Location: plan.Location{Path: dir, Suffix: ".csv"}}
+	d, invalid := newDialect(options)
+	out := form.Sink{Op: writeOp, Location: plan.Location{Path: dir, Suffix: d.suffix()}, Err: invalid}
 	codec, err := form.Write(typ, &out, options)
 	out.Open = func(_ *engine.Task, w io.Writer) (engine.Writer, error) {
-		out, err := newWriter(sink.Columns(codec.Schema(), options...), w)
-		if err == nil && sink.Has(writeOp, inertFormulas, options...) {
-			out.escapeFormulas(w)
-		}
-		return out, err
+		return newWriter(sink.Columns(codec.Schema(), options...), d, w)
 	}
-	if err == nil {
-		_, out.Err = newRowEncoder(sink.Columns(codec.Schema(), options...))
+	if err != nil || out.Err != nil {
+		return sink.Apply(out, options...)
 	}
-	if out.Err == nil && out.Location.Members != nil { // as in the header, which different types may share
-		l, _ := layoutOf(sink.Columns(codec.Schema(), options...)) //nolint:errcheck // the encoder has the same
+	encoder, err := newRowEncoder(sink.Columns(codec.Schema(), options...), d)
+	if err != nil {
+		out.Err = err
+		return sink.Apply(out, options...)
+	}
+	out.Location.Dialect = d.describe(encoder.names())
+	if out.Location.Members != nil { // as in the header, which different types may share
 		out.Location.Members = nil
-		for _, cell := range l.cells {
-			out.Location.Members = append(out.Location.Members, cell.name+":")
+		for _, name := range encoder.names() {
+			out.Location.Members = append(out.Location.Members, name+":")
 		}
 	}
 	return sink.Apply(out, options...)

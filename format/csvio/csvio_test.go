@@ -62,7 +62,7 @@ func encode[T any](t *testing.T, sliced bool, rows ...T) (string, error) {
 	t.Helper()
 	rec, schema := record(t, sliced, rows...)
 	var out bytes.Buffer
-	w, err := newWriter(schema, &out)
+	w, err := newWriter(schema, commas, &out)
 	if err != nil {
 		return "", err
 	}
@@ -168,7 +168,7 @@ func FuzzCSV(f *testing.F) {
 func checkRoundTrip(t *testing.T, rec arrow.Record, schema *arrow.Schema, want [][]string) {
 	t.Helper()
 	var out bytes.Buffer
-	w, err := newWriter(schema, &out)
+	w, err := newWriter(schema, commas, &out)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -196,7 +196,7 @@ func BenchmarkWrite(b *testing.B) {
 	}
 	rec, schema := record(b, false, rows...)
 	var out bytes.Buffer
-	w, err := newWriter(schema, &out)
+	w, err := newWriter(schema, commas, &out)
 	if err != nil {
 		b.Fatal(err)
 	}

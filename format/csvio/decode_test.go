@@ -59,7 +59,11 @@ func TestDigestsAreNotBase64(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := readRows[[]byte](t, storagetest.Put("written", writeAll(t, codec, written)))
+	content, err := writeAll(t, codec, commas, written)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := readRows[[]byte](t, storagetest.Put("written", content))
 	if err != nil || !reflect.DeepEqual(got, written) {
 		t.Errorf("%d of %d values, %v", len(got), len(written), err)
 	}

@@ -23,7 +23,15 @@
 //
 // # Writing
 //
-// Every file begins with a header, even if it has no rows. Each row ends in a newline.
+// Every file begins with a header, even if it has no rows. Each row ends in a newline. WriteWith takes options for
+// other dialects, and Read returns the records if it has the matching ones:
+//
+//	WriteDelimiter(c)      Delimiter(c)
+//	WriteNoHeader()        NoHeader()
+//	WriteNull(word)        Null(word), and EmptyStrings() to tell an empty string from no value
+//	WriteByteOrderMark()   none
+//
+// Hadoop's default output is WriteDelimiter('\t') with WriteNoHeader(), except that Hadoop never quotes a field.
 //
 // # Reading
 //

@@ -6,9 +6,12 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 
 	"fletch/format/internal/drift"
 	"fletch/format/internal/input"
@@ -35,15 +38,20 @@ func (w *writer) CompareColumns(name string, part *io.SectionReader) (none colum
 	if err != nil {
 		return none, err
 	}
-	rows := csv.NewReader(text)
+	rows := csv.NewReader(transform.NewReader(text, unicode.BOMOverride(transform.Nop)))
+	rows.Comma = rune(w.encoder.delimiter)
 	rows.LazyQuotes = true // for the files of other programs
 	rows.FieldsPerRecord = -1
-	header, err := rows.Read()
+	first, err := rows.Read()
 	if err != nil {
-		return none, fmt.Errorf("read its header: %w", err)
+		return none, fmt.Errorf("read its first line: %w", err)
 	}
-	for i := range header {
-		header[i] = bareName(header[i])
+	header := bareNames(first)
+	if w.encoder.noHeader {
+		header = bareNames(w.encoder.names())
+		if changes := compareFirstRow(bareNames(first), header); changes.String() != "" {
+			return changes, nil
+		}
 	}
 	var sample drift.Sample
 	values := map[string][]string{} // by column
@@ -55,7 +63,7 @@ func (w *writer) CompareColumns(name string, part *io.SectionReader) (none colum
 			return none, err
 		}
 		for i, cell := range row[:min(len(row), len(header))] {
-			if cell != "" && !meansNoValue(cell) {
+			if cell != "" && cell != w.encoder.null && !meansNoValue(cell) {
 				values[header[i]] = append(values[header[i]], strings.TrimPrefix(cell, "'")) // see InertFormulas
 			}
 		}
@@ -75,6 +83,25 @@ func (w *writer) CompareColumns(name string, part *io.SectionReader) (none colum
 		}
 	}
 	return sample.Changes(), nil
+}
+
+// compareFirstRow compares the first row of a file with the columns of a writer without a header. It is for the files
+// of other programs, because an output stores the names for its own parts.
+func compareFirstRow(first, names []string) (changes columns.Changes) {
+	switch {
+	case len(first) != len(names):
+		changes.Retype("the number of columns", strconv.Itoa(len(first)), strconv.Itoa(len(names)))
+	case slices.Equal(first, names):
+		changes.Retype("the first line", "a header", "a record")
+	}
+	return changes
+}
+
+func bareNames(names []string) (bare []string) {
+	for _, name := range names {
+		bare = append(bare, bareName(name))
+	}
+	return bare
 }
 
 // bareName removes what InertFormulas and other programs put around the name of a column.

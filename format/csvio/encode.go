@@ -3,6 +3,7 @@ package csvio
 import (
 	"bytes"
 	"encoding/base64"
+	"slices"
 	"time"
 	"unicode"
 	"unicode/utf8"
@@ -16,7 +17,7 @@ import (
 
 // newEncoder returns the encoder of a column whose type has no fast path in values. Its caller handles nulls. Types that CSV writes as
 // in JSON are left to jsontext.
-func newEncoder(f arrow.Field) jsontext.Encoder {
+func newEncoder(f arrow.Field, delimiter byte) jsontext.Encoder {
 	f.Nullable = false
 	switch f.Type.(type) {
 	case *arrow.BinaryType:
@@ -30,7 +31,7 @@ func newEncoder(f arrow.Field) jsontext.Encoder {
 	case *arrow.StructType:
 		return &jsontext.Times{Name: f.Name}
 	case arrow.ListLikeType:
-		return &list{json: jsontext.Compile(f)}
+		return &list{json: jsontext.Compile(f), delimiter: delimiter}
 	}
 	return jsontext.Compile(f)
 }
@@ -58,25 +59,27 @@ func (e *float) Append(dst []byte, row int) ([]byte, error) {
 
 // list writes a list's JSON as a field.
 type list struct {
-	json    jsontext.Encoder
-	scratch []byte
+	json      jsontext.Encoder
+	delimiter byte
+	scratch   []byte
 }
 
 func (e *list) Reset(c arrow.Array) { e.json.Reset(c) }
 func (e *list) Append(dst []byte, row int) (_ []byte, err error) {
 	e.scratch, err = e.json.Append(e.scratch[:0], row)
-	return appendField(dst, e.scratch), err
+	return appendField(dst, e.scratch, e.delimiter), err
 }
-
-// specials are the bytes that require a field to be quoted.
-const specials = ",\"\n\r"
 
 // appendField appends a field, in quotes if necessary. Like encoding/csv, it also quotes a field that begins with a
 // space, and the field \. because that ends the data of a PostgreSQL COPY.
-func appendField(dst, field []byte) []byte {
-	if !needsQuotes(field) {
+func appendField(dst, field []byte, delimiter byte) []byte {
+	if !needsQuotes(field, delimiter) {
 		return append(dst, field...)
 	}
+	return appendQuoted(dst, field)
+}
+
+func appendQuoted(dst, field []byte) []byte {
 	dst = append(dst, '"')
 	done := 0
 	for i, c := range field {
@@ -88,22 +91,28 @@ func appendField(dst, field []byte) []byte {
 	return append(append(dst, field[done:]...), '"')
 }
 
-func needsQuotes(field []byte) bool {
-	// Without quotes, a byte order mark at the beginning of a record would not be part of its text.
-	return hasSpecial(field) || beginsWithSpace(field) || string(field) == `\.` || bytes.HasPrefix(field, byteOrderMark)
+// enclose puts quotes around a field of a text. The field must have none.
+func enclose(text []byte, from, to int) []byte {
+	return slices.Insert(slices.Insert(text, to, '"'), from, '"')
 }
 
-// hasSpecial reports whether a field has one of the specials. It looks at eight bytes at a time.
-func hasSpecial(field []byte) bool {
+func needsQuotes(field []byte, delimiter byte) bool {
+	// Without quotes, a byte order mark at the beginning of a record would not be part of its text.
+	return hasSpecial(field, delimiter) || beginsWithSpace(field) ||
+		string(field) == `\.` || bytes.HasPrefix(field, byteOrderMark)
+}
+
+// hasSpecial reports whether a field has the delimiter, a quote or a line end. It looks at eight bytes at a time.
+func hasSpecial(field []byte, delimiter byte) bool {
 	p, at := unsafe.Pointer(unsafe.SliceData(field)), 0
 	for ; at+8 <= len(field); at += 8 {
 		word := wordAt(p, at)
-		if marksOf(word, ','*ones)|^nonZero(word^'\r'*ones)&tops != 0 {
+		if marksOf(word, uint64(delimiter)*ones)|^nonZero(word^'\r'*ones)&tops != 0 {
 			return true
 		}
 	}
 	for _, c := range field[at:] {
-		if c == ',' || c == '"' || c == '\n' || c == '\r' {
+		if c == delimiter || c == '"' || c == '\n' || c == '\r' {
 			return true
 		}
 	}

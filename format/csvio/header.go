@@ -55,11 +55,9 @@ func (r *settings) headOf(path string, text []byte, eof, converted bool) (*head,
 		h.decimalMark = cmp.Or(h.decimalMark, eitherMark)
 	}
 	if r.noHeader {
-		if missing := len(r.cells) - len(first.fields); len(first.fields) > 0 && missing > 0 {
-			return nil, fmt.Errorf("the first record has %d fields, but the records' type has %d", len(first.fields), len(r.cells))
+		if err := h.assignInOrder(path, len(first.fields), r.cells); err != nil {
+			return nil, err
 		}
-		h.names, h.wanted = inOrder(len(first.fields), r.cells)
-		h.required = len(r.cells)
 		return h, nil
 	}
 	h.records = int64(min(first.end+1, len(text)))
@@ -382,14 +380,30 @@ func quoteAll(names []string) string {
 	return units.List(quoted, most)
 }
 
-// inOrder returns the columns of a file without a header. The leftmost ones belong to the cells, in order. A file
-// without records has no columns.
-func inOrder(columns int, cells []*node) (names []string, wanted []int) {
-	names, wanted = make([]string, columns), slices.Repeat([]int{ignored}, columns)
-	for i := range min(columns, len(cells)) {
-		names[i], wanted[i] = cells[i].name, i
+// assignInOrder sets the columns of a file without a header. The leftmost ones belong to the cells, in order. If there
+// are fewer, the file must lack exactly the cells that its directories name. A file without records has no columns.
+func (h *head) assignInOrder(path string, columns int, cells []*node) error {
+	isShort := 0 < columns && columns < len(cells)
+	var stored []int
+	for cell, n := range cells {
+		if !isShort || !dirs.Has(path, n.name) {
+			stored = append(stored, cell)
+		}
 	}
-	return names, wanted
+	if isShort && columns != len(stored) {
+		return fmt.Errorf("the first record has %d fields, but the records' type has %d", columns, len(cells))
+	}
+	h.names = make([]string, columns)
+	h.wanted = slices.Repeat([]int{ignored}, columns)
+	for column, cell := range stored[:min(columns, len(stored))] {
+		h.names[column] = cells[cell].name
+		h.wanted[column] = cell
+	}
+	h.required = len(stored)
+	if isShort {
+		return h.findLacking(path, cells)
+	}
+	return nil
 }
 
 // dirColumns has the cells that a file lacks, each with the column that its directory names give, or else nil.

@@ -12,7 +12,6 @@ import (
 	"golang.org/x/text/encoding/charmap"
 
 	"fletch/format/internal/form"
-	"fletch/format/sink"
 	"fletch/format/source"
 	"fletch/internal/base/plan"
 )
@@ -32,14 +31,15 @@ type options struct {
 	emptyLines   bool
 	// decimalMark is the character before the fraction of a number. Zero means a point; ambiguous numbers are then
 	// refused. See also eitherMark.
-	decimalMark rune
-	timeLayouts []string
-	nulls       map[string]bool
-	comment     byte             // zero: there are no comments
-	partial     bool             // see Partial
-	codePage    *charmap.Charmap // see codePageOf
-	escape      byte             // zero: see scanner.weighsEscapes
-	exact       bool             // see ExactNumbers
+	decimalMark  rune
+	timeLayouts  []string
+	nulls        map[string]bool
+	comment      byte             // zero: there are no comments
+	partial      bool             // see Partial
+	codePage     *charmap.Charmap // see codePageOf
+	escape       byte             // zero: see scanner.weighsEscapes
+	exact        bool             // see ExactNumbers
+	emptyStrings bool             // see EmptyStrings
 }
 
 // signature returns the Options of the source.
@@ -52,6 +52,9 @@ func (o *options) signature() string {
 	if o.exact {
 		text += " exact"
 	}
+	if o.emptyStrings {
+		text += " empty strings"
+	}
 	return text
 }
 
@@ -62,6 +65,8 @@ func newOptions(pattern string, set []Option) *options {
 	o.refuse(o.comment == o.delimiter, "%q can't be both the delimiter and the beginning of a comment: choose another one for csvio.Delimiter or csvio.Comment", o.comment)
 	o.refuse(o.escape == o.delimiter, "%q can't be both the delimiter and the escape character: choose another one for csvio.Delimiter or csvio.Escape", o.escape)
 	o.refuse(o.escape != 0 && o.noQuotes, "csvio.Escape applies only within quotes: remove it or csvio.NoQuotes")
+	o.refuse(o.emptyStrings && (len(o.nulls) == 0 || o.nulls[""]),
+		"csvio.EmptyStrings needs another word than the empty one to mean no value: name it with csvio.Null")
 	o.codePage = codePageOf(source.EncodingOf(set...))
 	return o
 }
@@ -91,7 +96,8 @@ func Delimiter(c rune) Option {
 }
 
 // NoHeader reads files that have no header, so their first record is data. Columns map to the fields of T by position.
-// A file may have more columns than T has fields.
+// A file may have more columns than T has fields. It may have fewer only if its directories name the others, as after
+// sink.By.
 func NoHeader() Option { return source.Own(func(o *options) { o.noHeader = true }) }
 
 // SkipLines skips the first n lines of each file, such as a title above the header.
@@ -151,6 +157,10 @@ func Null(words ...string) Option {
 	})
 }
 
+// EmptyStrings reads an empty field of strings or bytes as an empty value, even if the field is Optional. Only the
+// words of Null then mean no value. Hive and MySQL write such files, as does WriteNull.
+func EmptyStrings() Option { return source.Own(func(o *options) { o.emptyStrings = true }) }
+
 // TimeLayout adds a layout in which dates may be written, in the form of package time: "02/01/2006" for a day before
 // its month. The day and the month may lack their leading zeros, and a time of day may follow. A time that two layouts
 // read differently is an error. Unambiguous times are read without any layout.
@@ -178,16 +188,6 @@ func Partial() Option { return source.Own(func(o *options) { o.partial = true })
 
 // Encoding is source.Encoding for an encoding of golang.org/x/text, such as charmap.Windows1252.
 func Encoding(e encoding.Encoding) Option { return source.EncodedAs(e) }
-
-const (
-	writeOp       = "csvio.Write"
-	inertFormulas = "csvio.InertFormulas"
-)
-
-// InertFormulas is an option for WriteWith: it prevents CSV injection by putting a ' before cells of any type, and names in the
-// header, that begin with =, +, -, @, a tab or a carriage return. Negative numbers stay as they are. Spreadsheets evaluate such cells as
-// formulas, so untrusted input could leak data. Other readers see the ' as part of the text.
-func InertFormulas() sink.Option { return sink.Own(writeOp, inertFormulas) }
 
 // commentWarning is for files in which the option Comment may drop records.
 func (o *options) commentWarning() string {

@@ -103,6 +103,12 @@ func (r *reader) batch(b *block) (arrow.Record, *badRecord, error) {
 			return nil, wrong, err
 		}
 	}
+	for cell, n := range r.blocks.cells {
+		_, lacking := b.head.dirColumns[cell]
+		if r.records.emptyStrings && !lacking && arrow.IsBinaryLike(n.field.Type.ID()) {
+			s.keepEmpty(cell)
+		}
+	}
 	for {
 		if rec, wrong := r.records.batch(b.text, s, 0, s.rows, b.head.dirColumns); wrong == nil {
 			return rec, nil, nil

@@ -144,7 +144,10 @@ func roundTrip[T any](record *rapid.Generator[T]) func(t *testing.T) {
 		}
 		rapid.Check(t, func(t *rapid.T) {
 			rows := rapid.SliceOfN(record, 0, 8).Draw(t, "rows")
-			content := writeAll(t, codec, rows)
+			content, err := writeAll(t, codec, commas, rows)
+			if err != nil {
+				t.Fatal(err)
+			}
 			cuts := rapid.SliceOfN(rapid.Int64Range(1, int64(len(content))), 0, 3).Draw(t, "cuts")
 			r := newTestReader(t, codec.Schema(), 1<<20, cutAt(storagetest.Put("round trip", content), cuts...))
 			r.blocks.readSize = rapid.IntRange(1, 300).Draw(t, "chunk")
@@ -162,7 +165,7 @@ func roundTrip[T any](record *rapid.Generator[T]) func(t *testing.T) {
 	}
 }
 
-func writeAll[T any](t tester, codec *batch.Codec[T], rows []T) []byte {
+func writeAll[T any](t tester, codec *batch.Codec[T], d dialect, rows []T) ([]byte, error) {
 	b := codec.NewBuilder(memory.DefaultAllocator)
 	if err := b.Append(rows); err != nil {
 		t.Fatal(err)
@@ -170,14 +173,12 @@ func writeAll[T any](t tester, codec *batch.Codec[T], rows []T) []byte {
 	rec := b.Record()
 	defer rec.Release()
 	var out bytes.Buffer
-	w, err := newWriter(codec.Schema(), &out)
+	w, err := newWriter(codec.Schema(), d, &out)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(w.Write(rec), w.Close()); err != nil {
-		t.Fatal(err)
-	}
-	return out.Bytes()
+	err = errors.Join(w.Write(rec), w.Close())
+	return out.Bytes(), err
 }
 
 // readAll decodes all records.

@@ -338,6 +338,16 @@ func (s *scanner) move(to, from, end int) {
 // leaveEmpty makes all fields of a cell empty.
 func (s *scanner) leaveEmpty(cell int) { clear(s.spans[cell][:s.rows]) }
 
+// keepEmpty makes the empty fields of a cell values. The bit for doubled quotes changes nothing in their text, but such
+// a span is not empty.
+func (s *scanner) keepEmpty(cell int) {
+	for row, f := range s.spans[cell][:s.rows] {
+		if f.empty() {
+			s.spans[cell][row].to |= doubled
+		}
+	}
+}
+
 // trimLeft removes the spaces between a delimiter and the fields of a cell.
 func (s *scanner) trimLeft(text []byte, cell int) {
 	for row, f := range s.spans[cell][:s.rows] {

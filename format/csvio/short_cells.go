@@ -19,8 +19,9 @@ var fourDigits = sync.OnceValue(func() *[1e4]uint32 {
 	return all
 })
 
-// shortCells writes cells of a row at an offset of a buffer, each followed by a comma, for as long as they are plain texts of up to 16 bytes or
-// positive numbers of up to eight digits. It returns the new offset and the other cells. Its loop has no calls, so it keeps all in registers.
+// shortCells writes cells of a row at an offset of a buffer, each followed by the delimiter, for as long as they
+// are empty, plain texts of up to 16 bytes or positive numbers of up to eight digits. It returns the new offset and the
+// other cells. Its loop has no calls, so it keeps all in registers.
 func shortCells(buf unsafe.Pointer, at int, cells []*cell, row int, four *[1e4]uint32) (int, []*cell) {
 	const zeros = '0' * ones
 	for ; len(cells) > 0; cells = cells[1:] {
@@ -28,7 +29,10 @@ func shortCells(buf unsafe.Pointer, at int, cells []*cell, row int, four *[1e4]u
 		var whole, fraction uint64
 		switch {
 		case c.sparse && c.isAbsent(row):
-			to[0], at = ',', at+1
+			if c.null != "" {
+				return at, cells
+			}
+			to[0], at = c.delimiter, at+1
 			continue
 		case c.kind == text:
 			from, n := int(c.offsets[row]), int(c.offsets[row+1]-c.offsets[row])
@@ -36,7 +40,7 @@ func shortCells(buf unsafe.Pointer, at int, cells []*cell, row int, four *[1e4]u
 				return at, cells
 			}
 			*(*[16]byte)(to[:]) = [16]byte(c.data[from:])
-			to[n], at = ',', at+n+1
+			to[n], at = c.delimiter, at+n+1
 			continue
 		case c.kind == int32s:
 			whole = uint64(c.ints32[row])
@@ -64,7 +68,7 @@ func shortCells(buf unsafe.Pointer, at int, cells []*cell, row int, four *[1e4]u
 			binary.LittleEndian.PutUint64(to[n:], (digits|zeros)<<8|'.')
 			n += 1 + (bits.Len64(digits)+7)/8
 		}
-		to[n], at = ',', at+n+1
+		to[n], at = c.delimiter, at+n+1
 	}
 	return at, nil
 }

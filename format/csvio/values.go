@@ -19,11 +19,11 @@ import (
 // values are the values of a column in the current batch. The common types are written inline, because calling an encoder costs as
 // much as writing a short value.
 type values struct {
+	dialect
 	kind    kind
 	offsets []int32 // of texts in data, and of the last one's end
 	data    []byte
-	clean   bool // data has no special bytes
-	inert   bool // cells must not look like formulas
+	clean   bool // data has no special bytes, and not the null word
 	ints32  []int32
 	ints64  []int64
 	floats  []float64
@@ -68,8 +68,11 @@ func (v *values) resetTexts(c *array.String) {
 		v.data = buf.Bytes()
 	}
 	texts := v.data[v.offsets[0]:v.offsets[c.Len()]]
-	for _, mark := range []byte(specials) {
+	for _, mark := range []byte{v.delimiter, '"', '\n', '\r'} {
 		v.clean = v.clean && bytes.IndexByte(texts, mark) < 0
+	}
+	if v.null != "" {
+		v.clean = v.clean && !bytes.Contains(texts, []byte(v.null))
 	}
 }
 
@@ -79,10 +82,14 @@ func (v *values) appendText(dst []byte, row int) []byte {
 		return dst
 	}
 	if first := v.data[from]; !v.clean || first <= ' ' || first == '\\' || first >= utf8.RuneSelf {
+		field := v.data[from:to]
 		if v.inert {
-			return appendField(dst, inert(v.data[from:to]))
+			field = inert(field)
 		}
-		return appendField(dst, v.data[from:to])
+		if v.null != "" && string(bytes.TrimSpace(field)) == v.null { // as in dropNulls
+			return appendQuoted(dst, field)
+		}
+		return appendField(dst, field, v.delimiter)
 	}
 	return append(dst, v.data[from:to]...)
 }

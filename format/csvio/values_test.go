@@ -15,9 +15,14 @@ import (
 	"fletch/test/seed"
 )
 
+// commas is the default dialect.
+var commas = dialect{delimiter: ','}
+
 // cellText writes a row that has one value.
 func cellText(t *testing.T, v values, row int) string {
-	line, err := (&rowEncoder{cells: []*cell{{values: v}}, digits: fourDigits()}).appendRow([]byte("x"), row)
+	v.dialect = commas
+	encoder := &rowEncoder{dialect: commas, cells: []*cell{{values: v}}, digits: fourDigits()}
+	line, err := encoder.appendRow([]byte("x"), row)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,10 +82,11 @@ func TestTexts(t *testing.T) {
 		}
 		from := r.Int64N(8)
 		column := array.NewSlice(b.NewStringArray(), from, from+r.Int64N(9-from)).(*array.String)
-		var v values
+		v := values{dialect: commas}
 		v.reset(column)
 		for row := range column.Len() {
-			if have, want := cellText(t, v, row), string(appendField(nil, []byte(column.Value(row)))); have != cmp.Or(want, `""`) {
+			want := string(appendField(nil, []byte(column.Value(row)), ','))
+			if have := cellText(t, v, row); have != cmp.Or(want, `""`) {
 				t.Fatalf("%q is written as %q, not as %q", column.Value(row), have, want)
 			}
 		}
@@ -94,7 +100,7 @@ func TestSpecials(t *testing.T) {
 			for c := range 256 {
 				field := bytes.Repeat([]byte("x"), length)
 				field[at] = byte(c)
-				if have, want := hasSpecial(field), strings.IndexByte(specials, byte(c)) >= 0; have != want {
+				if have, want := hasSpecial(field, ','), strings.IndexByte(",\"\n\r", byte(c)) >= 0; have != want {
 					t.Fatalf("%q: %v", field, have)
 				}
 			}

@@ -34,7 +34,7 @@ func BenchmarkWriteSums(b *testing.B) {
 	}
 	rec := builder.Record()
 	defer rec.Release()
-	w, err := newWriter(rec.Schema(), io.Discard)
+	w, err := newWriter(rec.Schema(), commas, io.Discard)
 	if err != nil {
 		b.Fatal(err)
 	}

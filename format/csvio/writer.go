@@ -1,7 +1,9 @@
 package csvio
 
 import (
+	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"unsafe"
@@ -9,6 +11,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
+	"fletch/engine"
 	"fletch/fault"
 	"fletch/format/internal/lines"
 )
@@ -17,30 +20,48 @@ import (
 type writer struct {
 	*lines.Writer
 	encoder *rowEncoder
+	start   int  // of the first line, after the byte order mark
+	begun   bool // no further row can affect how the first line is read
 }
 
-// newWriter returns a writer that begins its part with the header.
-func newWriter(schema *arrow.Schema, out io.Writer) (*writer, error) {
-	t, err := newRowEncoder(schema)
+// newWriter returns a writer that begins its part with the byte order mark and the header, if the dialect has them.
+func newWriter(schema *arrow.Schema, d dialect, out io.Writer) (engine.Writer, error) {
+	t, err := newRowEncoder(schema, d)
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
-	return &writer{lines.NewWriter(out, t.appendHeader(nil)), t}, nil
-}
-
-// escapeFormulas makes a new writer write cells so that spreadsheets don't evaluate them. out is that of newWriter.
-func (w *writer) escapeFormulas(out io.Writer) {
-	t := w.encoder
-	for i, c := range t.cells {
-		c.inert = true
-		t.fields[i].Name = string(inert([]byte(t.fields[i].Name)))
+	var head []byte
+	if d.mark {
+		head = append(head, byteOrderMark...)
 	}
-	w.Writer = lines.NewWriter(out, t.appendHeader(nil))
+	start := len(head)
+	if !d.noHeader {
+		if head, err = d.protectFirstLine(t.appendHeader(head), start); err != nil {
+			return nil, fault.WithClass(fault.Permanent, err)
+		}
+	}
+	return &writer{Writer: lines.NewWriter(out, head), encoder: t, start: start, begun: !d.noHeader}, nil
 }
 
 func (w *writer) Write(rec arrow.Record) error {
 	w.encoder.reset(rec)
-	return w.Batch(int(rec.NumRows()), w.encoder.appendRow)
+	if w.begun {
+		return w.Batch(int(rec.NumRows()), w.encoder.appendRow)
+	}
+	return w.Batch(int(rec.NumRows()), w.appendEarlyRow)
+}
+
+// signatureBytes is enough of a file to tell whether its first bytes are the signature of another format.
+const signatureBytes = 128
+
+// appendEarlyRow appends a row that may be among the first ones of the part, all of which are still in dst.
+func (w *writer) appendEarlyRow(dst []byte, row int) ([]byte, error) {
+	dst, err := w.encoder.appendRow(dst, row)
+	if err != nil || w.begun {
+		return dst, err
+	}
+	w.begun = len(dst) >= signatureBytes
+	return w.encoder.protectFirstLine(dst, w.start)
 }
 
 // Copies makes the writer an exec.Copier.
@@ -48,6 +69,10 @@ func (*writer) Copies() bool { return true }
 
 // rowEncoder writes the columns of a batch as a flat row of cells.
 type rowEncoder struct {
+	dialect
+	checksCells   bool // cells need appendChecked
+	checksNumbers bool // even those that shortCells would write
+
 	columns []branch // of the batch
 	cells   []*cell
 	fields  []arrow.Field // of the cells, with their names in the file
@@ -74,7 +99,7 @@ func (n *nulls) at(row int) bool {
 // branch binds the cells of one column, or of one field of a struct, to a new batch.
 type branch func(column arrow.Array)
 
-func newRowEncoder(schema *arrow.Schema) (*rowEncoder, error) {
+func newRowEncoder(schema *arrow.Schema, d dialect) (*rowEncoder, error) {
 	l, err := layoutOf(schema)
 	if err != nil {
 		return nil, err
@@ -82,7 +107,9 @@ func newRowEncoder(schema *arrow.Schema) (*rowEncoder, error) {
 	if len(l.cells) == 0 {
 		return nil, errors.New("the records have no fields, so the file would have no columns: give their type an exported field")
 	}
-	t := &rowEncoder{digits: fourDigits()}
+	t := &rowEncoder{dialect: d, digits: fourDigits()}
+	t.checksCells = d.inert || d.null != "" || d.delimiter != ','
+	t.checksNumbers = d.collidesWithNumbers()
 	for _, n := range l.columns {
 		t.columns = append(t.columns, t.branch(n, nil))
 	}
@@ -98,7 +125,7 @@ func (t *rowEncoder) branch(n *node, above []*nulls) branch {
 	if !n.group {
 		f := n.field
 		f.Name = n.name
-		added := &cell{encoder: newEncoder(f), above: above}
+		added := &cell{dialect: t.dialect, encoder: newEncoder(f, t.delimiter), above: above}
 		t.cells, t.fields = append(t.cells, added), append(t.fields, f)
 		return func(c arrow.Array) {
 			own.reset(c)
@@ -131,13 +158,25 @@ func (t *rowEncoder) reset(rec arrow.Record) {
 	}
 }
 
+// names returns the names of the file's columns.
+func (t *rowEncoder) names() (names []string) {
+	for _, f := range t.fields {
+		names = append(names, f.Name)
+	}
+	return names
+}
+
 func (t *rowEncoder) appendHeader(dst []byte) []byte {
 	start := len(dst)
 	for i, f := range t.fields {
 		if i > 0 {
-			dst = append(dst, ',')
+			dst = append(dst, t.delimiter)
 		}
-		dst = appendField(dst, []byte(f.Name))
+		name := []byte(f.Name)
+		if t.inert {
+			name = inert(name)
+		}
+		dst = appendField(dst, name, t.delimiter)
 	}
 	return endRow(dst, start)
 }
@@ -145,21 +184,50 @@ func (t *rowEncoder) appendHeader(dst []byte) []byte {
 func (t *rowEncoder) appendRow(dst []byte, row int) (_ []byte, err error) {
 	start := len(dst)
 	for cells := t.cells; len(cells) > 0; cells = cells[1:] {
-		var end int
-		dst = slices.Grow(dst, len(cells)*shortCellBytes)
-		end, cells = shortCells(unsafe.Pointer(unsafe.SliceData(dst)), len(dst), cells, row, t.digits)
-		if dst = dst[:end]; len(cells) == 0 {
-			break
+		if !t.checksNumbers {
+			var end int
+			dst = slices.Grow(dst, len(cells)*shortCellBytes)
+			end, cells = shortCells(unsafe.Pointer(unsafe.SliceData(dst)), len(dst), cells, row, t.digits)
+			if dst = dst[:end]; len(cells) == 0 {
+				break
+			}
 		}
-		if dst, err = cells[0].append(dst, row); err != nil {
+		if t.checksCells {
+			dst, err = cells[0].appendChecked(dst, row)
+		} else {
+			dst, err = cells[0].append(dst, row)
+		}
+		if err != nil {
 			return dst, err
 		}
-		if cells[0].inert && cells[0].kind != text { // of these, only lists have quotes, and they begin with a bracket
-			dst = append(dst[:end], inert(dst[end:])...)
-		}
-		dst = append(dst, ',')
+		dst = append(dst, t.delimiter)
 	}
 	return endRow(dst[:len(dst)-1], start), nil
+}
+
+// appendChecked appends any cell in any dialect. Strings and lists quote themselves, but the text of other values may
+// also hold the delimiter, equal the null word, or look like a formula.
+func (c *cell) appendChecked(dst []byte, row int) ([]byte, error) {
+	if c.sparse && c.isAbsent(row) {
+		return append(dst, c.null...), nil
+	}
+	start := len(dst)
+	dst, err := c.append(dst, row)
+	if err != nil || c.kind == text || len(dst) == start || dst[start] == '"' {
+		return dst, err
+	}
+	if c.inert {
+		dst = append(dst[:start], inert(dst[start:])...)
+	}
+	isNull := string(dst[start:]) == c.null
+	if _, isBytes := c.encoder.(*blob); isNull && !isBytes { // quotes protect only strings and bytes
+		return dst, fmt.Errorf("its value %s would be read as no value: "+
+			"give csvio.WriteNull a word that no value has", c.null)
+	}
+	if isNull || bytes.IndexByte(dst[start:], c.delimiter) >= 0 {
+		return enclose(dst, start, len(dst)), nil
+	}
+	return dst, nil
 }
 
 // append appends a value that is not absent.

@@ -62,6 +62,7 @@ func OpenLatestPart(ctx context.Context, loc plan.Location, redone string) (*Lat
 // foreignNames match the names that programs give to the files of a format. Hive gives them no extension.
 var foreignNames = map[string]*regexp.Regexp{
 	"csv":     regexp.MustCompile(`(?i)\.csv`),
+	"tsv":     regexp.MustCompile(`(?i)\.(tsv|tab)`),
 	"jsonl":   regexp.MustCompile(`(?i)\.(nd)?json`),
 	"arrow":   regexp.MustCompile(`(?i)\.(arrow|feather|ipc)`),
 	"parquet": regexp.MustCompile(`(?i)\.(parq|pq)|^[^.]*$`),
