@@ -40,7 +40,8 @@ type stdoutOutput struct {
 
 func newStdoutOutput(ctx context.Context, config Config, suffix, dir string) (publish.Output, error) {
 	o := &stdoutOutput{ctx: ctx, stdout: cmp.Or(config.stdout, os.Stdout), progress: config.progress, dir: dir}
-	if slices.Contains([]string{".parquet", ".arrow", ".gz", ".zst"}, filepath.Ext(suffix)) && isTerminal(o.stdout) {
+	isBinary := slices.Contains([]string{".parquet", ".arrow", ".pb", ".gz", ".zst"}, filepath.Ext(suffix))
+	if isBinary && isTerminal(o.stdout) {
 		return nil, fault.Permanentf("standard output (-) is a terminal, which can't show %s data: redirect it to a file or a pipe", suffix)
 	}
 	return o, nil

@@ -64,6 +64,7 @@ var bans = []ban{
 	{optional, "engine connector/postgres", "fletch/local"},
 	{optional, "* -engine/agg/sketch " + jobs, "fletch/engine/agg/sketch github.com/axiomhq github.com/DataDog"},
 	{optional, "* -connector/postgres " + jobs, "fletch/connector/postgres github.com/jackc"},
+	{optional, "* -format/protoio " + jobs, "fletch/format/protoio fletch/engine/protobuf"},
 	{optional, "* -format/iceberg -bench", "github.com/twmb/avro"},
 	{optional, "* " + tableUsers, "fletch/format/iceberg fletch/format/delta fletch/format/internal/table github.com/RoaringBitmap"},
 }

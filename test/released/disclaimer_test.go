@@ -16,6 +16,7 @@ var public = []string{
 	"fletch/engine", "fletch/engine/batch", "fletch/engine/coro", "fletch/engine/plan",
 	"fletch/format/arrowio", "fletch/format/csvio", "fletch/format/jsonio", "fletch/format/parquetio", "fletch/format/sink", "fletch/format/textio",
 	"fletch/engine/agg", "fletch/engine/agg/sketch", "fletch/engine/graph", "fletch/engine/httpcall", "fletch/engine/minhash", "fletch/engine/protobuf",
+	"fletch/format/protoio",
 	"fletch/format/fileio", "fletch/format/warcio", "fletch/format/source", "fletch/format/delta", "fletch/format/iceberg",
 	"fletch/connector", "fletch/connector/connectortest", "fletch/connector/postgres",
 	"fletch/storage", "fletch/storage/az", "fletch/storage/gs", "fletch/storage/https", "fletch/storage/s3",

@@ -6,9 +6,35 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
+
+	"golang.org/x/text/encoding"
 
 	"fletch/internal/base/files/content"
 )
+
+// Binary is an Encoding of a file range that makes Open return the bytes as they are, apart from decompressing them.
+// Any content is accepted, and it ends where the file ended when it was listed.
+var Binary encoding.Encoding = binary{encoding.Nop}
+
+type binary struct{ encoding.Encoding }
+
+// asBinary completes Open for a file that begins with head.
+func (f *File) asBinary(head []byte) (_ *File, err error) {
+	f.isBinary = true
+	f.size = f.in.Size
+	if !content.NamedCompressed(f.in.Path) && !content.SurelyCompressed(head) {
+		return f, nil
+	}
+	read := int64(len(f.head))
+	if f.text, err = newStream(f.in.Path, f.head, io.NewSectionReader(f.file, read, f.size-read)); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	f.text.encoding = Binary
+	f.head = nil
+	f.size = math.MaxInt64
+	return f, nil
+}
 
 // Decompress returns the bytes of r, decompressed if they are compressed. Unlike a File, it accepts any content and does not decode it. The
 // file's name only serves to recognise a compressed file whose beginning is damaged. reserve takes the memory that decompressing needs.

@@ -29,6 +29,10 @@ func encodingOf(head []byte, named encoding.Encoding) (_ encoding.Encoding, mark
 
 // decode sets the text of a stream: the bytes of r in UTF-8, without a byte order mark, with lines that end in \n.
 func (s *stream) decode(r *bufio.Reader) error {
+	if s.encoding == Binary {
+		s.text = r
+		return nil
+	}
 	head, _ := r.Peek(content.HeadBytes) //nolint:errcheck // the reader returns the error after the bytes before it
 	e, mark := encodingOf(head, s.encoding)
 	if mark == 0 && s.encoding == nil && content.LacksMark(head) {

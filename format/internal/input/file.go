@@ -4,6 +4,7 @@
 package input
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -43,6 +44,7 @@ type File struct {
 	pos    int64
 	size   int64
 
+	isBinary      bool // see Binary
 	lastLineEnded bool // see watchLastLine
 }
 
@@ -72,6 +74,9 @@ func Open(ctx context.Context, in plan.FileRange) (*File, error) {
 	}
 	f.head = head[:n]
 	look := head[:min(n, content.HeadBytes)]
+	if named == Binary {
+		return f.asBinary(look)
+	}
 	plain := in.Plain || content.Plain(look, in.Size > int64(len(look))) && !content.NamedCompressed(in.Path)
 	if plain && (named == nil || named == encoding.Nop) && in.DamagedAt != probe.Unended {
 		return f, nil
@@ -102,7 +107,7 @@ func (f *File) Range() (from, to int64) {
 
 // Begin returns the offset of the text after a byte order mark. The range must begin at the beginning of the file.
 func (f *File) Begin() int64 {
-	if len(f.head) >= len(content.Mark) && string(f.head[:len(content.Mark)]) == content.Mark {
+	if !f.isBinary && bytes.HasPrefix(f.head, []byte(content.Mark)) {
 		return int64(len(content.Mark))
 	}
 	return 0
@@ -208,7 +213,9 @@ func (f *File) fillPlain(p []byte) (n int, eof bool, err error) {
 		f.pos += int64(more)
 		n += more
 	}
-	f.watchLastLine(p[:n])
+	if !f.isBinary {
+		f.watchLastLine(p[:n])
+	}
 	return n, f.pos == f.size, f.explain(err)
 }
 

@@ -103,7 +103,7 @@ func (s *stream) open() error {
 	if content.CompressionOf(head) != content.Uncompressed {
 		is = "another compressed file: decompress it once"
 	}
-	if is != "" {
+	if is != "" && s.encoding != Binary {
 		s.refused = notTextError(s.path, "is compressed and holds", is)
 		return s.refused
 	}

@@ -59,6 +59,13 @@ func CompressionOf(head []byte) Compression {
 	return Uncompressed
 }
 
+// SurelyCompressed reports whether a file is compressed, without counting the beginnings that binary records may have
+// by chance: those of zlib, and the frames that zstd skips.
+func SurelyCompressed(head []byte) bool {
+	packed := CompressionOf(head)
+	return packed != Uncompressed && packed != Zlib && !isZstdSkippable(head)
+}
+
 // NamedCompressed reports whether a file's name says that it is compressed. It serves to estimate the file's size
 // without reading the file.
 func NamedCompressed(name string) bool {
