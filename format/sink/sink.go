@@ -48,6 +48,10 @@ func Replace() Option { return exists(plan.Replace) }
 // Append atomically adds the parts to an existing output. Their names contain the job's ID.
 //
 // On a file system, it swaps two directories atomically. NFS can't do that, so add [CommitByManifest] there.
+//
+// The job fails if its columns are incompatible with those of the latest part that has rows, or if it can't read that
+// part. For CSV and JSON, it looks at the header and 200 records, or up to 1 MiB while some field is in none of them.
+// To append to parts whose _SUCCESS is lost, without its record of earlier runs, create an empty one.
 func Append() Option { return exists(plan.Append) }
 
 // ReplacePartitions atomically replaces each partition for which the job has a record, and keeps all others, even with
@@ -75,6 +79,9 @@ func exists(mode plan.Mode) Option {
 // Fletch's readers still see the old output or the new one. A program that reads dir/*.csv during a commit, or after a
 // crash, may see only some of the new parts, or both the old and the new ones. Only one job at a time can write the
 // output. The option has no effect on stores and tables.
+//
+// A job fails when it begins if the file system lacks hard links or atomic renames. On Linux, it also refuses sshfs,
+// and mounts with nocto, cache=loose or cache=fscache. It can't detect other caches. It needs no locks.
 func CommitByManifest() Option {
 	return func(o *options) { o.byManifest = true }
 }
@@ -108,6 +115,9 @@ func By(columns ...string) Option {
 //
 // Like FileRows and Files, it keeps the order of the records, and stores them in temporary space first: see docs/guide/outputs.md.
 // For a table it does neither: each task ends its own files at that size, so its last one is smaller.
+//
+// Without By, it encodes records an extra time to learn their size: all of them if the target is below 16 MiB, and an
+// eighth of them if it is 64 MiB or more. Very large records make the size less accurate.
 func FileSize(bytes int64) Option {
 	return func(o *options) {
 		if bytes <= 0 {
