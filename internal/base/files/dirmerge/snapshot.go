@@ -118,7 +118,8 @@ func parseSnapshot(text string) (_ Snapshot, ok bool) {
 
 // Files returns the names of a snapshot that are not those of directories, in any order.
 func (s Snapshot) Files() []string {
-	return slices.DeleteFunc(slices.Collect(maps.Keys(s)), func(name string) bool { return strings.HasSuffix(name, "/") })
+	isDirectory := func(name string) bool { return strings.HasSuffix(name, "/") }
+	return slices.DeleteFunc(slices.Collect(maps.Keys(s)), isDirectory)
 }
 
 // NextPart returns the number that follows those of the parts in a snapshot.

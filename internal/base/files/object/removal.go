@@ -53,7 +53,7 @@ func (o *output) ListFiles(ctx context.Context, parts []plan.Part) ([]publish.Li
 	return staged, there.published(m, o.leftoverParts(m, there)), o.wrap(err)
 }
 
-// choose returns the files that a commit adds, and the names of those that must go once the manifest after m is written.
+// choose returns the files that a commit adds, and those that must go once the manifest after m is written.
 func (o *output) choose(
 	ctx context.Context, commit *publish.Commit, m manifest.Manifest, there contents, parts []plan.Part,
 ) ([]plan.Part, map[string]bool, error) {

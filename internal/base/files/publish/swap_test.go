@@ -562,7 +562,8 @@ func TestSwapKeepsPermissions(t *testing.T) {
 }
 
 func TestSwapKeepsPermissionsOfPartitions(t *testing.T) {
-	for name, mode := range map[string]plan.Mode{"replace": plan.Replace, "append": plan.Append, "partitions": plan.Append} {
+	cases := map[string]plan.Mode{"replace": plan.Replace, "append": plan.Append, "partitions": plan.Append}
+	for name, mode := range cases {
 		hookfs.RunOnFakeClock(t, name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "out")
 			loc := at(path)
