@@ -106,7 +106,7 @@ func isOwn(t *engine.Task, file plan.FileRange) bool {
 }
 
 // Write makes dir a directory of files of messages, part-00000.pb and so on. Equal messages have the same bytes in each
-// run of one build of a job, also if they have maps. A nil message is a failed record.
+// run of one build of a job, also if they have maps. A nil message fails the job.
 func Write[M proto.Message](in engine.Dataset[M], dir string) { WriteWith(in, dir) }
 
 // WriteWith is Write with options: see package sink. It does not take sink.By, because a message is stored whole. A job
