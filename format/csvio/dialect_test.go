@@ -152,6 +152,18 @@ func checkRefusal[T any](t *rapid.T, codec *batch.Codec[T], d dialect, rows []T,
 	}
 }
 
+// Read ignores the spaces around a null word, so a string needs quotes also if it has some.
+func TestStringsLikeTheNullWord(t *testing.T) {
+	codec, err := batch.CodecOf[string]()
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := writeAll(t, codec, dialect{delimiter: ',', null: "NA"}, []string{"NA", "NA ", "NAT"})
+	if want := "value\n\"NA\"\n\"NA \"\nNAT\n"; string(got) != want || err != nil {
+		t.Errorf("got %q, error %v, want %q", got, err, want)
+	}
+}
+
 func TestFirstLine(t *testing.T) {
 	codec, err := batch.CodecOf[batch.KV[string, string]]()
 	if err != nil {
