@@ -72,7 +72,8 @@ func (in dataset) scatter(name string, out reflect.Type, order plan.Order, side 
 // GroupByKey calls f with each key and its values, in the order of the input, and returns everything that f yields. The values stream and
 // can be ranged over once. For a function that can fail, count or log, use [ProcessGroups].
 func GroupByKey[K, V, U any](in Dataset[KV[K, V]], f func(K, iter.Seq[V]) iter.Seq[U], opts ...Option) Dataset[U] {
-	out, _ := in.d.group("GroupByKey", reflect.TypeFor[KV[K, V]](), reflect.TypeFor[U](), grouper(f), given(f != nil), nil, opts)
+	kv := reflect.TypeFor[KV[K, V]]()
+	out, _ := in.d.group("GroupByKey", kv, reflect.TypeFor[U](), grouper(f), given(f != nil), nil, opts)
 	return Dataset[U]{d: out}
 }
 
@@ -143,7 +144,9 @@ func pairsOf(left, right dataset, leftKV, rightKV reflect.Type) inputs {
 	return inputs{sides: [2]input{{left, leftKV, keyOf(leftKV), nil}, {right, rightKV, keyOf(rightKV), nil}}}
 }
 
-func (in inputs) coGroup(name string, typ reflect.Type, f group.Grouper, isGiven bool, opts []Option) (dataset, *group.Operator) {
+func (in inputs) coGroup(
+	name string, typ reflect.Type, f group.Grouper, isGiven bool, opts []Option,
+) (dataset, *group.Operator) {
 	out, sides := in.addJoin(name, typ, plan.UsesOrder, opts)
 	out.require(isGiven, "the function is nil")
 	out.op().Results = exec.Lent
@@ -163,6 +166,7 @@ func MapReduce[T, K, V, U any](in Dataset[T], mapper func(T) iter.Seq2[K, V], re
 	}
 	kv := reflect.TypeFor[KV[K, V]]()
 	mapped := in.d.flatMap("MapReduce.map", kv, expand, mapper != nil)
-	out, _ := mapped.group("MapReduce.reduce", kv, reflect.TypeFor[U](), grouper(reducer), given(reducer != nil), nil, opts)
+	wrong := given(reducer != nil)
+	out, _ := mapped.group("MapReduce.reduce", kv, reflect.TypeFor[U](), grouper(reducer), wrong, nil, opts)
 	return Dataset[U]{d: out}
 }

@@ -82,7 +82,8 @@ func (all lookups) task(t *exec.Task, op *exec.Operator) *Task {
 
 // withTask adds a narrow operator whose function gets a Task.
 func (in dataset) withTask(
-	name string, typ reflect.Type, order plan.Order, isGiven bool, link func(t *Task, out dataset, to exec.Stream) exec.Stream,
+	name string, typ reflect.Type, order plan.Order, isGiven bool,
+	link func(t *Task, out dataset, to exec.Stream) exec.Stream,
 ) dataset {
 	visible := in.job.visibleLookups()
 	if len(visible) > 0 && in.op().IsIndirect { // its records can't be kept for the rounds of a loop

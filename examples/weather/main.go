@@ -60,7 +60,7 @@ func byStation(t *engine.Task, r reading, emit func(engine.KV[string, reading]))
 	return nil
 }
 
-type reducer = func(t *engine.Task, id string, days iter.Seq[reading], records func(record), unknown func(reading)) error
+type reducer = func(*engine.Task, string, iter.Seq[reading], func(record), func(reading)) error
 
 // findRecords returns the reducer. A station's first reading is its first record.
 func findRecords(stations engine.Lookup[string, station]) reducer {

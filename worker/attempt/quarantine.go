@@ -118,7 +118,8 @@ func (r *run) closeQuarantine() {
 // writes none, because another stage reads the same records.
 func (r *run) writeQuarantine(result *plan.Result) (err error) {
 	t := r.task
-	inline, first := t.MaxFailed <= plan.MaxInlineRecords, slices.Concat(t.Rejected.First, r.found.groups.First, r.found.First)
+	inline := t.MaxFailed <= plan.MaxInlineRecords
+	first := slices.Concat(t.Rejected.First, r.found.groups.First, r.found.First)
 	if !inline {
 		result.Metrics.Records = t.Records
 	}

@@ -81,5 +81,6 @@ func checkSize(t *exec.Task, bytes int64) error {
 		return nil
 	}
 	return t.Blame(fmt.Errorf("the lookups of a task need more than %s, which is their limit: "+
-		"join the datasets instead (JoinOn, LeftJoinOn), which works for any size, or raise --memory", units.Memory(most)), nil)
+		"join the datasets instead (JoinOn, LeftJoinOn), which works for any size, or raise --memory",
+		units.Memory(most)), nil)
 }

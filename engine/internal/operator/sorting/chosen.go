@@ -15,7 +15,8 @@ func WriteChosen(
 		t.Enter(node)
 		chosen := choose(rec)
 		if chosen < 0 || chosen >= partitions {
-			err := fmt.Errorf("the function chooses partition %d, but must return a number from 0 to %d", chosen, partitions-1)
+			err := fmt.Errorf("the function chooses partition %d, but must return a number from 0 to %d",
+				chosen, partitions-1)
 			t.AbortOn(t.BlameFunction(err, nil))
 		}
 		return uint32(chosen)
