@@ -75,7 +75,7 @@ func (j *Job) UsesTime() bool { return j.readTime.Load() }
 
 // Err returns all mistakes in the graph, each with the file and line of its operator, or nil.
 func (j *Job) Err() error {
-	errs := slices.Clone(j.errs)
+	errs := slices.Concat(j.errs, j.lostPartitions())
 	for _, op := range j.ops {
 		if op.Mistake != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", op.String(), op.Mistake))

@@ -2,7 +2,9 @@ package engine
 
 import (
 	"cmp"
+	"fmt"
 	"reflect"
+	"slices"
 	"sync"
 	"unsafe"
 
@@ -81,4 +83,25 @@ func (in dataset) keepingParts() dataset {
 		}
 	}
 	return in
+}
+
+// lostPartitions returns a mistake for each PartitionBy whose records are only grouped or aggregated. That is the order
+// of Hadoop, but here the grouping would choose other partitions.
+func (j *Job) lostPartitions() (mistakes []error) {
+	for _, op := range j.ops {
+		if op.Exchange == nil || op.Exchange.Partitioning != plan.ByFunction {
+			continue
+		}
+		users := slices.DeleteFunc(slices.Clone(j.ops), func(user *exec.Operator) bool {
+			return !slices.Contains(user.Inputs, op.ID)
+		})
+		isOther := func(user *exec.Operator) bool {
+			return user.Exchange == nil || user.Exchange.Partitioning != plan.ByHash || !user.Repeats
+		}
+		if len(users) > 0 && !slices.ContainsFunc(users, isOther) {
+			mistakes = append(mistakes, fmt.Errorf("%v: %v divides the records anew, by their keys: "+
+				"put PartitionBy after it, to choose the parts of its results", op, users[0]))
+		}
+	}
+	return mistakes
 }

@@ -61,8 +61,27 @@ func ProcessCoGroups[K, V, W, U any](
 		}
 	}
 	in := pairsOf(left.d, right.d, reflect.TypeFor[KV[K, V]](), reflect.TypeFor[KV[K, W]]())
-	out, g := in.coGroup("ProcessCoGroups", reflect.TypeFor[U](), nil, f != nil, nil)
-	return Dataset[U]{d: out.reducing(g, reflect.TypeFor[U](), reduce)}
+	return Dataset[U]{d: in.processCoGroups("ProcessCoGroups", reflect.TypeFor[U](), reduce, f != nil)}
+}
+
+// ProcessCoGroups2 is [ProcessCoGroups] with two outputs, such as the matches of a join and the records without one.
+func ProcessCoGroups2[K, V, W, A, B any](
+	left Dataset[KV[K, V]], right Dataset[KV[K, W]],
+	f func(t *Task, key K, lefts iter.Seq[V], rights iter.Seq[W], first func(A), second func(B)) error,
+) (Dataset[A], Dataset[B]) {
+	reduce := func(t *Task, feed *exec.Feed) groupCall {
+		first, second := emitters[A, B](feed)
+		return func(key unsafe.Pointer, lefts, rights group.Values) {
+			if err := f(t, *(*K)(key), group.Seq[V](lefts), group.Seq[W](rights), first, second); err != nil {
+				feed.Fail(err)
+			}
+		}
+	}
+	const name = "ProcessCoGroups2"
+	typ := reflect.TypeFor[either[A, B]]()
+	in := pairsOf(left.d, right.d, reflect.TypeFor[KV[K, V]](), reflect.TypeFor[KV[K, W]]())
+	both := in.processCoGroups(name, typ, reduce, f != nil)
+	return Dataset[A]{d: both.branch(name+".first", typ, 1)}, Dataset[B]{d: both.branch(name+".second", typ, 2)}
 }
 
 // reducer is a group.Grouper whose function gets the task.
@@ -86,6 +105,11 @@ func reducerOf[K, V, U any](f func(*Task, K, iter.Seq[V], func(U)) error) reduce
 
 func (in dataset) processGroups(name string, kv, typ reflect.Type, f reducer, isGiven bool, by criteria) dataset {
 	out, g := in.group(name, kv, typ, nil, cmp.Or(given(isGiven), by.checkEach()), by, nil)
+	return out.reducing(g, typ, f)
+}
+
+func (in inputs) processCoGroups(name string, typ reflect.Type, f reducer, isGiven bool) dataset {
+	out, g := in.coGroup(name, typ, nil, isGiven, nil)
 	return out.reducing(g, typ, f)
 }
 

@@ -83,7 +83,10 @@ func TestPartitionOutOfRange(t *testing.T) {
 func TestPartitionMistakes(t *testing.T) {
 	first := func(int64) int { return 0 }
 	for want, build := range map[string]func(numbers) numbers{
-		"is below 1":          func(in numbers) numbers { return engine.PartitionBy(in, 0, first) },
+		"is below 1": func(in numbers) numbers { return engine.PartitionBy(in, 0, first) },
+		"put PartitionBy after it": func(in numbers) numbers {
+			return engine.Distinct(engine.PartitionBy(in, 2, first))
+		},
 		"the function is nil": func(in numbers) numbers { return engine.PartitionBy(in, 1, nil) },
 		"use Asc or Desc":     func(in numbers) numbers { return engine.PartitionBy(in, 1, first, engine.Order[int64]{}) },
 	} {

@@ -57,6 +57,28 @@ var mapReduceSteps = []step{
 		}
 		return stream{both, want, true}
 	}},
+	{"ProcessCoGroups2", func(s, other stream) stream {
+		split := func(_ *engine.Task, k string, l, r iter.Seq[int64], matched, unmatched func(kv)) error {
+			offset := total(r)
+			for v := range l {
+				if offset == 0 {
+					unmatched(engine.Pair(k, v))
+				} else {
+					matched(engine.Pair(k, v+offset))
+				}
+			}
+			return nil
+		}
+		matched, unmatched := engine.ProcessCoGroups2(s.in, other.in, split)
+		right := sortedGroups(other.want)
+		want := each(s.want, func(r kv) []kv {
+			if offset := total(slices.Values(right[r.Key])); offset != 0 {
+				return []kv{engine.Pair(r.Key, r.Value+offset)}
+			}
+			return []kv{engine.Pair(r.Key, -r.Value)}
+		})
+		return stream{engine.Union(matched, engine.MapValues(unmatched, func(v int64) int64 { return -v })), want, s.fixed}
+	}},
 	{"Lookups of both streams", func(s, other stream) stream {
 		own, ownTable := smallTable(s)
 		others, otherTable := smallTable(other)
@@ -75,7 +97,8 @@ var mapReduceSteps = []step{
 		}), s.fixed}
 	}},
 	{"PartitionBy", func(s, _ stream) stream {
-		return stream{engine.PartitionBy(s.in, 3, func(r kv) int { return len(r.Key) % 3 }), s.want, s.fixed}
+		parted := engine.PartitionBy(s.in, 3, func(r kv) int { return len(r.Key) % 3 })
+		return stream{engine.Map(parted, func(r kv) kv { return r }), s.want, s.fixed} // a grouping must not follow directly
 	}},
 	{"Enumerate sorted partitions", func(s, _ stream) stream {
 		part := func(r kv) int { return int(r.Value & 3) }

@@ -34,6 +34,7 @@ type dataset interface {
 	ProcessGroups(by keyFunc, f groupFunc) dataset
 	ProcessGroups2(by keyFunc, rank rankFunc, f splitFunc) (dataset, dataset)
 	ProcessCoGroups(other dataset, by keyFunc, f groupFunc) dataset
+	ProcessCoGroups2(other dataset, by keyFunc, f splitFunc) (dataset, dataset)
 	// Collect passes the collection of each Draw to f.
 	Collect(f func(c collection, emit func(record))) dataset
 	// Lookup calls f for each record twice, in a mapper and in a reducer. It can get the records of small by their Draw.

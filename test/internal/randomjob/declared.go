@@ -108,7 +108,8 @@ func (d declared) Repeat(rounds int, body func(dataset) dataset) dataset {
 }
 
 func (d declared) PartitionBy(choose func(record) int, rank rankFunc) dataset {
-	return d.with(engine.PartitionBy(d.records, partitions, choose, engine.Asc(rank)))
+	parted := engine.PartitionBy(d.records, partitions, choose, engine.Asc(rank))
+	return d.with(engine.Filter(parted, func(record) bool { return true })) // a grouping must not follow directly
 }
 
 func (d declared) Sample() dataset { return d.with(engine.Sample(d.records, 0.5, 1)) }
@@ -168,6 +169,15 @@ func (d declared) ProcessCoGroups(other dataset, by keyFunc, f groupFunc) datase
 		return nil
 	}
 	return d.with(engine.ProcessCoGroups(engine.KeyBy(d.records, by), engine.KeyBy(recordsOf(other), by), reduce))
+}
+
+func (d declared) ProcessCoGroups2(other dataset, by keyFunc, f splitFunc) (dataset, dataset) {
+	reduce := func(_ *engine.Task, k key, left, right iter.Seq[record], first, second func(record)) error {
+		f(k, concat(left, right), first, second)
+		return nil
+	}
+	a, b := engine.ProcessCoGroups2(engine.KeyBy(d.records, by), engine.KeyBy(recordsOf(other), by), reduce)
+	return d.with(a), d.with(b)
 }
 
 func (d declared) Collect(f func(collection, func(record))) dataset {

@@ -175,6 +175,10 @@ func (s sequential) ProcessCoGroups(other dataset, by keyFunc, f groupFunc) data
 	return s.CoGroup(other, by, f)
 }
 
+func (s sequential) ProcessCoGroups2(other dataset, by keyFunc, f splitFunc) (dataset, dataset) {
+	return s.Union(other).ProcessGroups2(by, func(r record) int64 { return r.ID }, f)
+}
+
 func (s sequential) Collect(f func(collection, func(record))) dataset {
 	byDraw := func(r record) key { return key{Path: []int64{r.Draw}} }
 	return s.GroupByKey(byDraw, func(k key, values iter.Seq[record], emit func(record)) {

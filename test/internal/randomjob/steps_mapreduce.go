@@ -30,6 +30,7 @@ func randomReducers(f functions, in dataset) dataset {
 		}
 	}
 	first, second := in.ProcessGroups2(f.shard, f.consume, split)
+	first, second = first.ProcessCoGroups2(second, f.shard, split)
 	return f.atGate(first.ProcessCoGroups(second, f.shard, f.changeEach)).ProcessGroups(f.byGroup, f.label)
 }
 

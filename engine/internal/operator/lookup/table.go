@@ -80,7 +80,8 @@ func checkSize(t *exec.Task, bytes int64) error {
 	if bytes <= most {
 		return nil
 	}
-	return t.Blame(fmt.Errorf("the lookups of a task need more than %s, which is their limit: "+
+	return t.Blame(fmt.Errorf("the lookups of a task need more than %s, an eighth of its process's memory "+
+		"(a record takes about 100 bytes besides its text): "+
 		"join the datasets instead (JoinOn, LeftJoinOn), which works for any size, or raise --memory",
 		units.Memory(most)), nil)
 }
