@@ -413,7 +413,11 @@ func TestTypeDefinedFromMessage(t *testing.T) {
 }
 
 func TestOtherJobsLinkNoProtobuf(t *testing.T) {
-	out, err := exec.Command("go", "list", "-deps", "fletch/local", "fletch/engine", "fletch/format/...").Output()
+	formats, err := exec.Command("go", "list", "fletch/format/...").Output()
+	must(t, err)
+	others := strings.Fields(strings.Replace(string(formats), "fletch/format/protoio\n", "", 1))
+	args := append([]string{"list", "-deps", "fletch/local", "fletch/engine"}, others...)
+	out, err := exec.Command("go", args...).Output()
 	if must(t, err); strings.Contains(string(out), "protobuf") || !strings.Contains(string(out), "fletch/format/parquetio\n") {
 		t.Errorf("the engine and the formats link:\n%s", out)
 	}
