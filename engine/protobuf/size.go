@@ -9,7 +9,10 @@ import (
 	"fletch/internal/base/data/convert"
 )
 
-var extensionsType = reflect.TypeFor[protoimpl.ExtensionFields]()
+var (
+	extensionsType = reflect.TypeFor[protoimpl.ExtensionFields]()
+	stateType      = reflect.TypeFor[protoimpl.MessageState]()
+)
 
 // pointed estimates the bytes that a message, or a part of one, points to. The encoded size would not do: an empty message in a list has
 // two bytes on the wire, and often hundreds in memory.
@@ -47,7 +50,7 @@ func pointed(v reflect.Value) (bytes int64) {
 func pointedFields(v reflect.Value) (bytes int64) {
 	for i := range v.NumField() { //nolint:modernize // Fields also looks up the name and the tag of each field
 		f := v.Field(i)
-		if f.Kind() == reflect.Struct && convert.IsMessageState(f.Type()) {
+		if f.Kind() == reflect.Struct && f.Type() == stateType {
 			continue
 		}
 		if f.Kind() == reflect.Map && f.Type() == extensionsType && f.Len() > 0 {
