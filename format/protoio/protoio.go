@@ -54,7 +54,7 @@ type options struct{ emptyMessages bool }
 // EmptyMessages declares that the files have runs of messages without any field, each of which is one zero byte.
 // Without it, 512 of them in a row count as damage, because an unfinished download or a crash leaves such zeros. So
 // does a file in which they precede every other message as if its length had four bytes. The outputs of Write don't
-// need the option.
+// need the option: Read checks such a part against the checksum in their manifest.
 func EmptyMessages() Option { return source.Own(func(o *options) { o.emptyMessages = true }) }
 
 // Read returns the messages of the files that a pattern names: a path, a directory (all files below it) or a glob, in
@@ -89,20 +89,25 @@ func newSource(typ reflect.Type, pattern string, set []Option) form.Source {
 			Context: t.Context(), Chunk: lines.ChunkBytes, MaxLine: t.MaxLine(), Memory: t,
 			Start: input.ReadAhead[lines.Block](t.Coroutine()),
 		}
-		trusts := func(file plan.FileRange) bool { return o.emptyMessages || isOwn(t, file) }
+		trusts := func(file plan.FileRange) (bool, error) {
+			if o.emptyMessages {
+				return true, nil
+			}
+			return isIntactPart(t, file)
+		}
 		return newReader(t, wire, newScanner(split.Files, config, wire.descriptor, trusts)), nil
 	}
 	return source.Apply(in, set...)
 }
 
-// isOwn reports whether Fletch has written a file.
-func isOwn(t *engine.Task, file plan.FileRange) bool {
-	own := false
-	err := t.Do(func() error {
-		own = listing.IsOwnPart(t.Context(), file)
-		return nil
+// isIntactPart reports whether Fletch has written a file, and nothing has changed it since.
+func isIntactPart(t *engine.Task, file plan.FileRange) (bool, error) {
+	isIntact := false
+	err := t.Do(func() (err error) {
+		isIntact, err = listing.IsIntactPart(t.Context(), file, t.Alive)
+		return err
 	})
-	return err == nil && own
+	return err == nil && isIntact, err
 }
 
 // Write makes dir a directory of files of messages, part-00000.pb and so on. Equal messages have the same bytes in each

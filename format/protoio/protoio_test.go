@@ -374,11 +374,28 @@ func TestEmptyMessages(t *testing.T) {
 		}
 		wantRead(t, path, all, protoio.EmptyMessages())
 
-		dir := filepath.Join(t.TempDir(), "out")
-		if err := write(t, all, dir); err != nil {
-			t.Fatal(err)
+		for _, name := range []string{"out", "day=1"} {
+			dir := filepath.Join(t.TempDir(), name)
+			if err := write(t, all, dir); err != nil {
+				t.Fatal(err)
+			}
+			wantRead(t, dir, all)
 		}
-		wantRead(t, dir, all)
+	}
+}
+
+// An unfinished download of an output has the manifest, and parts of the right size.
+func TestZerosInDamagedPart(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "out")
+	all := fields(1000)
+	if err := write(t, all, dir, sink.Files(1)); err != nil {
+		t.Fatal(err)
+	}
+	part := contentOf(t, dir)
+	clear(part[len(delimited(t, all[:500]...)):])
+	put(t, dir, "part-00000.pb", part)
+	if got, err := read[field](t, dir); !strings.Contains(fmt.Sprint(err), "or more zeros follow") {
+		t.Errorf("%d messages, error %v", len(got), err)
 	}
 }
 

@@ -52,7 +52,8 @@ func scan(t testing.TB, file []byte, chunk, maxBytes int, memory *inputtest.Memo
 		Context: t.Context(), Chunk: chunk, MaxLine: maxBytes, Memory: memory, Start: probe.Lazily[lines.Block],
 	}
 	files := []plan.FileRange{storagetest.Put("messages", file)}
-	r := newReader(&o, wire, newScanner(files, config, wire.descriptor, func(plan.FileRange) bool { return false }))
+	trustsNone := func(plan.FileRange) (bool, error) { return false, nil }
+	r := newReader(&o, wire, newScanner(files, config, wire.descriptor, trustsNone))
 	for o.err == nil {
 		rec, err := r.Next()
 		for row := 0; err == nil && row < int(rec.NumRows()); row++ {

@@ -41,14 +41,16 @@ type frame struct {
 type scanner struct {
 	*buffer
 	message  protoreflect.MessageDescriptor
-	maxBytes int                       // of a message
-	trusts   func(plan.FileRange) bool // reports whether a file's zeros are known to be empty messages
-	trusted  func() bool               // asks trusts about the current file, once
+	maxBytes int // of a message
+	trusts   trust
+	trusted  func() bool // asks trusts about the current file, once
+	doubt    error       // why trusts had no answer; the file must then not be taken for a bad one
 }
 
-func newScanner(
-	files []plan.FileRange, c lines.Config, message protoreflect.MessageDescriptor, trusts func(plan.FileRange) bool,
-) *scanner {
+// trust reports whether a file's zeros are known to be empty messages.
+type trust func(plan.FileRange) (bool, error)
+
+func newScanner(files []plan.FileRange, c lines.Config, message protoreflect.MessageDescriptor, trusts trust) *scanner {
 	maxBytes := min(c.MaxLine, lines.MaxLineLimit)
 	return &scanner{buffer: newBuffer(files, c), message: message, maxBytes: maxBytes, trusts: trusts}
 }
@@ -58,13 +60,16 @@ func (s *scanner) begin() error {
 	if err := s.nextFile(); err != nil {
 		return err
 	}
-	s.trusted = sync.OnceValue(func() bool { return s.trusts(s.file) })
+	s.trusted = sync.OnceValue(func() (isTrusted bool) {
+		isTrusted, s.doubt = s.trusts(s.file)
+		return isTrusted
+	})
 	err := s.fill(headBytes) // an error comes again when the messages before it have been read
 	h := head{bytes: s.bytes[:min(len(s.bytes), headBytes)], isWhole: isEnd(err), message: s.message}
-	if is := h.otherFormat(s.trusted); is != "" {
+	if is := h.otherFormat(s.trusted); is != "" && s.doubt == nil {
 		return fault.Permanentf("%s does not hold length-delimited messages: it looks like %s", s.file.Path, is)
 	}
-	return nil
+	return s.doubt
 }
 
 // isEnd reports whether an error of buffer.fill says that the file has ended.
@@ -93,6 +98,9 @@ func (s *scanner) peek() (f frame, ok bool, err error) {
 	case prefix < 0 || length > math.MaxInt32:
 		return f, false, s.damaged(s.offset, "the length of a message is damaged, as it exceeds 2 GiB")
 	case length == 0 && s.isHole():
+		if s.doubt != nil {
+			return f, false, s.doubt
+		}
 		return f, false, engine.Damaged(s.file.Path, s.offset, fmt.Errorf("%s: %d or more zeros follow, "+
 			"as an unfinished download or a crash leaves them: write the file again, or give Read the option "+
 			"protoio.EmptyMessages() if they are messages without fields",

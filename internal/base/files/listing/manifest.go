@@ -3,6 +3,7 @@ package listing
 import (
 	"cmp"
 	"context"
+	"hash/crc32"
 	"io"
 	"maps"
 	"path"
@@ -73,15 +74,58 @@ func isEmptyOutput(ctx context.Context, dir string) bool {
 
 // IsOwnPart reports whether a file is known to be a part of an output that Fletch has written.
 func IsOwnPart(ctx context.Context, r plan.FileRange) bool {
-	name, options := plan.SplitOptions(r.Path)
-	if listed, _ := fileref.ParseStamp(r.Stamp); provider.SchemeOf(name) != "" && strings.Contains(listed, "=") { // an object has them there
-		name, options = r.Path, "?"+listed
-	}
+	name, options := nameAndOptions(r)
 	if _, _, isPart := manifest.PartNumber(path.Base(name)); !isPart {
 		return false
 	}
 	dir := cmp.Or(ledger.OutputsOf(name)[0], ".")
 	return string(peekManifest(ctx, dir+options, int64(len(manifest.Beginning)))) == manifest.Beginning
+}
+
+// IsIntactPart reports whether a file is a part of an output, and still has the checksum in its manifest. It reads all
+// of such a file, and calls alive meanwhile.
+func IsIntactPart(ctx context.Context, r plan.FileRange, alive func()) (bool, error) {
+	name, options := nameAndOptions(r)
+	for _, dir := range ledger.OutputsOf(name) {
+		text, err := readInputManifest(ctx, dir+options)
+		if err := UnlessPermanent(err); err != nil {
+			return false, err
+		}
+		for _, p := range manifest.Parse(text).Parts {
+			if dir+p.Name == name {
+				sum, err := checksumOf(ctx, r, alive)
+				return err == nil && sum == p.Sum(), err
+			}
+		}
+	}
+	return false, nil
+}
+
+func checksumOf(ctx context.Context, r plan.FileRange, alive func()) (uint32, error) {
+	const stepBytes = 4 << 20
+	r.Encoding = nil // the storage knows the range as it was listed
+	f, err := provider.OpenRange(ctx, r)
+	if err != nil {
+		return 0, err
+	}
+	defer f.Close()
+	sum := crc32.New(crc32.MakeTable(crc32.Castagnoli))
+	for at := int64(0); at < r.Size && err == nil; at += stepBytes {
+		_, err = io.Copy(sum, io.NewSectionReader(f, at, min(stepBytes, r.Size-at)))
+		err = cmp.Or(err, context.Cause(ctx))
+		alive()
+	}
+	return sum.Sum32(), err
+}
+
+// nameAndOptions returns the name of a file, and the options of its store, if any, with their question mark.
+func nameAndOptions(r plan.FileRange) (name, options string) {
+	name, options = plan.SplitOptions(r.Path)
+	listed, _ := fileref.ParseStamp(r.Stamp)
+	if provider.SchemeOf(name) != "" && strings.Contains(listed, "=") { // an object has them there
+		return r.Path, "?" + listed
+	}
+	return name, options
 }
 
 // peekManifest returns as much of the beginning of a directory's manifest as it can read, from any provider.
