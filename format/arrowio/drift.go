@@ -20,7 +20,7 @@ func (f *file) noteUnread() {
 }
 
 // CompareColumns says how the writer's columns differ from those of an earlier part.
-func (w *writer) CompareColumns(_ string, part *io.SectionReader) (changes columns.Changes, err error) {
+func (w *writer) CompareColumns(_ string, part *io.SectionReader, _ bool) (changes columns.Changes, err error) {
 	stored := &storedFile{ReaderAt: part, size: part.Size(), alloc: memory.DefaultAllocator}
 	err = catchPanic(func() error {
 		footer, err := stored.readFooter()

@@ -16,6 +16,7 @@ type settings struct {
 	*options
 	ctx       context.Context
 	cells     []*node // the columns wanted of each file
+	omitted   string  // a path whose directories name the cells that a file without a header lacks: see findHead
 	maxLine   int     // the longest record, in bytes
 	sample    bool    // see engine.Task.Sampled
 	memory    input.Memory

@@ -10,7 +10,7 @@ const delimiters = ",;\t|"
 func (r *settings) detectHead(path string, text []byte, eof, converted bool) (*head, error) {
 	h, err := r.headOf(path, text, eof, converted)
 	// Names prove a delimiter. A number of fields does not: Aldorf;12,5 has two either way.
-	counted := h != nil && r.noHeader && len(h.names) > 0 && len(r.cells) > 1 && h.delimiter == r.delimiter
+	counted := h != nil && r.noHeader && len(h.names) > 0 && h.required > 1 && h.delimiter == r.delimiter
 	if err == nil && (r.hasDelimiter || !counted) {
 		return h, nil
 	}

@@ -2,6 +2,7 @@ package csvio_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -175,6 +176,57 @@ func TestDialectWithDirectories(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantReadings(t, dir, []reading{readings[0], readings[2], readings[1], readings[3]}, readHive...)
+}
+
+func TestSomeColumnsWithDirectories(t *testing.T) {
+	type pair struct{ Station, Note string }
+	type triple struct{ Station, Note, Temp string }
+	type single struct{ Station string }
+	want := []pair{{"a", "12;5"}}
+	check := func(dir string, want []pair) {
+		t.Helper()
+		got, err := local.Collect(t.Context(), csvio.Read[pair](engine.NewJob("read"), dir, csvio.NoHeader()))
+		if err != nil || !slices.Equal(got, want) {
+			t.Errorf("got %v, error %v, want %v", got, err, want)
+		}
+	}
+	byStation := []sink.Option{csvio.WriteNoHeader(), sink.By("Station")}
+	same, wider := filepath.Join(t.TempDir(), "out"), filepath.Join(t.TempDir(), "out")
+	whole := filepath.Join(t.TempDir(), "Station=b", "out")
+	err := errors.Join(
+		writeRecords(t, want, same, byStation...),
+		writeRecords(t, []triple{{"a", "12;5", "t"}}, wider, byStation...),
+		writeRecords(t, []triple{{"a", "n", "t"}}, whole, csvio.WriteNoHeader(), sink.By("Temp")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	check(same, want)
+	check(wider, want)
+	check(whole, []pair{{"a", "n"}})
+	got, err := local.Collect(t.Context(), csvio.Read[single](engine.NewJob("read"), wider, csvio.NoHeader()))
+	if err != nil || len(got) != 1 || got[0].Station != "a" {
+		t.Errorf("got %v, error %v", got, err)
+	}
+
+	// Other programs may store the column of a directory in the files too.
+	for _, text := range []string{"a,n\n", "a;n\n", "a,n,t\n", "n\n"} {
+		dir := filepath.Join(t.TempDir(), "Station=a")
+		err := errors.Join(os.Mkdir(dir, 0o700), os.WriteFile(dir+"/part-00000.csv", []byte(text), 0o600))
+		if err != nil {
+			t.Fatal(err)
+		}
+		check(dir, []pair{{"a", "n"}})
+	}
+}
+
+func TestAppendAfterRecordThatEqualsTheNames(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "out")
+	for range 2 {
+		err := writeRecords(t, []struct{ Word string }{{"Word"}}, dir, csvio.WriteNoHeader(), sink.Append())
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
 }
 
 func TestValueThatEqualsTheNullWord(t *testing.T) {

@@ -33,7 +33,7 @@ func (r *reader) noteUnread(b *block) {
 }
 
 // CompareColumns says how the writer's columns differ from the header and the first records of an earlier part.
-func (w *writer) CompareColumns(name string, part *io.SectionReader) (none columns.Changes, _ error) {
+func (w *writer) CompareColumns(name string, part *io.SectionReader, isForeign bool) (none columns.Changes, _ error) {
 	text, err := input.Decompress(name, part, func(int) error { return nil })
 	if err != nil {
 		return none, err
@@ -49,7 +49,7 @@ func (w *writer) CompareColumns(name string, part *io.SectionReader) (none colum
 	header := bareNames(first)
 	if w.encoder.noHeader {
 		header = bareNames(w.encoder.names())
-		if changes := compareFirstRow(bareNames(first), header); changes.String() != "" {
+		if changes := compareFirstRow(bareNames(first), header); isForeign && changes.String() != "" {
 			return changes, nil
 		}
 	}

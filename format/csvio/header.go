@@ -55,7 +55,7 @@ func (r *settings) headOf(path string, text []byte, eof, converted bool) (*head,
 		h.decimalMark = cmp.Or(h.decimalMark, eitherMark)
 	}
 	if r.noHeader {
-		if err := h.assignInOrder(path, len(first.fields), r.cells); err != nil {
+		if err := h.assignInOrder(path, len(first.fields), r); err != nil {
 			return nil, err
 		}
 		return h, nil
@@ -378,32 +378,6 @@ func quoteAll(names []string) string {
 		quoted[i] = fmt.Sprintf("%.40q", name)
 	}
 	return units.List(quoted, most)
-}
-
-// assignInOrder sets the columns of a file without a header. The leftmost ones belong to the cells, in order. If there
-// are fewer, the file must lack exactly the cells that its directories name. A file without records has no columns.
-func (h *head) assignInOrder(path string, columns int, cells []*node) error {
-	isShort := 0 < columns && columns < len(cells)
-	var stored []int
-	for cell, n := range cells {
-		if !isShort || !dirs.Has(path, n.name) {
-			stored = append(stored, cell)
-		}
-	}
-	if isShort && columns != len(stored) {
-		return fmt.Errorf("the first record has %d fields, but the records' type has %d", columns, len(cells))
-	}
-	h.names = make([]string, columns)
-	h.wanted = slices.Repeat([]int{ignored}, columns)
-	for column, cell := range stored[:min(columns, len(stored))] {
-		h.names[column] = cells[cell].name
-		h.wanted[column] = cell
-	}
-	h.required = len(stored)
-	if isShort {
-		return h.findLacking(path, cells)
-	}
-	return nil
 }
 
 // dirColumns has the cells that a file lacks, each with the column that its directory names give, or else nil.

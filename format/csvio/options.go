@@ -96,8 +96,8 @@ func Delimiter(c rune) Option {
 }
 
 // NoHeader reads files that have no header, so their first record is data. Columns map to the fields of T by position.
-// A file may have more columns than T has fields. It may have fewer only if its directories name the others, as after
-// sink.By.
+// A file may have more columns than T has fields. The columns of sink.By come from the directories. So do those of
+// another program's directories, if the file has exactly the remaining fields of T.
 func NoHeader() Option { return source.Own(func(o *options) { o.noHeader = true }) }
 
 // SkipLines skips the first n lines of each file, such as a title above the header.

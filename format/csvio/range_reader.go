@@ -136,7 +136,7 @@ func (s *rangeReader) readHead(n int) (chunk, error) {
 		}
 		s.size += got
 		p := chunk{buf: s.buf, text: pad(s.buf[headroom:][:s.size]), last: eof}
-		if s.head, err = s.detectHead(s.in.Path, p.text, eof, s.file.Converted()); err != nil {
+		if s.head, err = s.findHead(p.text, eof); err != nil {
 			return chunk{}, fault.WithClass(fault.User, fmt.Errorf("%s: %w", s.in.Path, err))
 		}
 		if s.head != nil {

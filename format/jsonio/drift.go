@@ -12,7 +12,7 @@ import (
 )
 
 // CompareColumns says how the writer's columns differ from the first records of an earlier part.
-func (w *writer) CompareColumns(name string, part *io.SectionReader) (none columns.Changes, _ error) {
+func (w *writer) CompareColumns(name string, part *io.SectionReader, _ bool) (none columns.Changes, _ error) {
 	text, err := input.Decompress(name, part, func(int) error { return nil })
 	if err != nil {
 		return none, err

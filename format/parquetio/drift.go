@@ -21,7 +21,7 @@ func (r *reader) noteUnread(f *file) {
 const maxComparedBytes = 1 << 30
 
 // CompareColumns says how the writer's columns differ from those of an earlier part.
-func (w *writer) CompareColumns(name string, part *io.SectionReader) (columns.Changes, error) {
+func (w *writer) CompareColumns(name string, part *io.SectionReader, _ bool) (columns.Changes, error) {
 	read := func(at int64, n int) ([]byte, error) {
 		data := make([]byte, n)
 		_, err := io.ReadFull(io.NewSectionReader(part, at, int64(n)), data)

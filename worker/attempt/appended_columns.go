@@ -15,8 +15,9 @@ import (
 
 // columnComparer is the writer of a format with columns: see fletch/format/internal/drift.
 type columnComparer interface {
-	// CompareColumns says how the writer's columns differ from those of an earlier part. It blocks.
-	CompareColumns(name string, part *io.SectionReader) (columns.Changes, error)
+	// CompareColumns says how the writer's columns differ from those of an earlier part, which another program may
+	// have written. It blocks.
+	CompareColumns(name string, part *io.SectionReader, isForeign bool) (columns.Changes, error)
 }
 
 // columnChecks holds the sinks whose columns fit their outputs, so that a process compares them once for a job.
@@ -71,7 +72,7 @@ func compareWithLatest(ctx context.Context, g *plan.Graph, sink int, writer colu
 	if err := columns.CompareDirectories(part.Name, to.By).Refuse(to, part.Name); err != nil {
 		return err
 	}
-	changes, err := writer.CompareColumns(part.Name, io.NewSectionReader(part, 0, part.Size()))
+	changes, err := writer.CompareColumns(part.Name, io.NewSectionReader(part, 0, part.Size()), part.IsForeign)
 	if err != nil && !part.IsForeign { // another program's file may have a form that only the readers know
 		return fmt.Errorf("compare the columns with %s in %s: %w; if that part is damaged, restore or delete it",
 			part.Name, output, err)
