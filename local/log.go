@@ -5,6 +5,7 @@ import (
 	"log/slog"
 
 	"fletch/internal/base/auth/mask"
+	"fletch/internal/base/text/logtext"
 	"fletch/internal/base/text/terminal"
 )
 
@@ -15,6 +16,7 @@ func (c Config) mainLog(w io.Writer) *slog.Logger {
 		options.Level = slog.LevelWarn
 	}
 	if c.JSON {
+		options.ReplaceAttr = logtext.KeepStringers
 		return slog.New(slog.NewJSONHandler(maskedJSON{terminal.JSON(w)}, options))
 	}
 	return slog.New(slog.NewTextHandler(mask.Own().Writer(w), options))

@@ -56,7 +56,8 @@ func (h *Handler) Handle(ctx context.Context, r slog.Record) error {
 		return true
 	})
 	var text, object bytes.Buffer
-	both := slog.Handler(slog.NewMultiHandler(slog.NewTextHandler(&text, nil), slog.NewJSONHandler(&object, nil)))
+	asJSON := slog.NewJSONHandler(&object, &slog.HandlerOptions{ReplaceAttr: KeepStringers})
+	both := slog.Handler(slog.NewMultiHandler(slog.NewTextHandler(&text, nil), asJSON))
 	for _, with := range h.with {
 		both = with(both)
 	}
