@@ -16,6 +16,8 @@ func TestFilesIn(t *testing.T) {
 		{"a=1", "a=1/" + spark, goes},
 		{"a=1", "a=1/." + spark + ".crc", goes},
 		{"a=1", "a=1/part-00007-nightly-e1d3078851-3.csv", goes},
+		{"a=1", "a=1/part-00007-nightly-e1d3078851-3.tsv.gz", goes},
+		{"a=1", "a=1/part-00007-nightly-e1d3078851-3.pb", goes},
 		{"a=1", "a=1/_committed_1", stays},
 		{"a=1", "a=1/.note", stays},
 		{"a=1", "a=01/part-00001.csv", stays}, // a job has written both as strings

@@ -91,7 +91,7 @@ func IsAttemptPart(name string) bool { return attemptPartForm.MatchString(name) 
 
 // swappedPartForm matches the name that a job without sink.CommitByManifest gives a part if it may replace or append.
 var swappedPartForm = regexp.MustCompile(
-	`^part-[0-9]{5,}-[^/]+-[0-9]{1,5}\.(csv|txt|jsonl|parquet|arrow)(\.gz|\.zst)?$`)
+	`^part-[0-9]{5,}-[^/]+-[0-9]{1,5}\.(csv|tsv|txt|jsonl|pb|parquet|arrow)(\.gz|\.zst)?$`)
 
 // beamPartForm matches the similar names of Apache Beam, such as part-00000-of-00002.txt.
 var beamPartForm = regexp.MustCompile(`^part-[0-9]+-of-[0-9]+\.`)
