@@ -60,7 +60,7 @@ func Append() Option { return exists(plan.Append) }
 //
 // A directory is committed as with [Append], and keeps its format, its columns and its quarantined records. The job
 // can't read it. A replaced partition loses the parts of Fletch and of Spark. If it has another data file, or another
-// program has spelled its name differently, as in month=01 for month=1, the job fails and changes nothing.
+// program has spelled its name differently, as in month=01 for month=1, the commit fails and leaves it as it was.
 func ReplacePartitions() Option { return func(o *options) { o.partitions = true } }
 
 func exists(mode plan.Mode) Option {

@@ -55,8 +55,6 @@ type Commit struct {
 	Index    *consumed.Change // nil if the index stays as it is
 	// Run is zero if the commit adds no entry. If it has a removal, the publisher makes that too.
 	Run plan.RunCommit
-	// Replaced has the files that ReplacePartitions has found. The publisher removes them too.
-	Replaced []string
 
 	ledger   *Ledger   // that the commit continues
 	proposal *Proposal // nil if it adds no entry
@@ -209,12 +207,17 @@ func (c *Commit) Overtaken(ctx context.Context) (map[string]bool, error) {
 		return nil, nil
 	}
 	partitions, after := map[string]bool{}, p.Seen
-	isLateRetry := c.ledger.head.Jobs[p.Job].Submitted > p.Submitted && p.Retry && !p.Plain
-	if isLateRetry || p.Repair != "" {
+	mayBeLate := p.Retry && !p.Plain // the head does not show a later run without a name
+	if mayBeLate || p.Repair != "" {
 		after = 0
 	}
+	redone := map[string]bool{} // by commit; the redo may have written fewer partitions
 	err := c.ledger.each(ctx, after, func(e *Entry) bool {
-		isRedone := p.Repair != "" && e.ID() == p.ID() // a run that was repeated after a restore has a later time
+		for _, commit := range e.Redoes {
+			redone[commit] = true
+		}
+		isOwn := p.Repair != "" && e.ID() == p.ID() // a run that was repeated after a restore has a later time
+		isRedone := isOwn || redone[e.Commit]
 		overlaps := e.Number > p.Seen && !e.Rewrites
 		for _, f := range e.Files {
 			if e.Replaces && p.Partitions { // the names of a directory's files show their partitions

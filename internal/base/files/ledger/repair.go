@@ -3,6 +3,7 @@ package ledger
 import (
 	"cmp"
 	"context"
+	"path"
 	"slices"
 
 	"fletch/fault"
@@ -114,10 +115,15 @@ func (c *Commit) CheckPartitions(ctx context.Context, files []plan.Written) erro
 		return err
 	}
 	for _, e := range h.Present() {
-		i := slices.IndexFunc(e.Files, func(f plan.Written) bool { return emptied[f.Replaces] })
-		if i >= 0 && !slices.Contains(c.proposal.Redoes, e.Commit) {
-			return fault.Permanentf("the run no longer writes the partition %s, in which it has overwritten the rows of %v",
-				e.Files[i].Replaces, e.Run)
+		for _, f := range e.Files {
+			partition := f.Replaces
+			if c.replacesPartitions() && e.Submitted < c.proposal.Submitted { // a directory also shows appended ones
+				partition = path.Dir(f.Name)
+			}
+			if emptied[partition] && !slices.Contains(c.proposal.Redoes, e.Commit) {
+				return fault.Permanentf("the run no longer writes the partition %s, in which it has overwritten "+
+					"the rows of %v", partition, e.Run)
+			}
 		}
 	}
 	return nil

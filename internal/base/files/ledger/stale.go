@@ -42,6 +42,10 @@ type Stale struct {
 	// Divided says that several runs have read parts in one directory, so that none of them can be redone alone.
 	Divided  bool
 	readerOf map[string]*Entry // by directory
+	// partitions has the replaced partitions with stale rows. isScattered says that some rows went in another way, so
+	// that any part may stand for them.
+	partitions  map[string]bool
+	isScattered bool
 	// Accepted has the marks with which the position keeps the stale rows.
 	Accepted []consumed.Entry
 }
@@ -50,7 +54,7 @@ type Stale struct {
 func (s *Stale) Replaces(in Input) bool {
 	name, isInside := strings.CutPrefix(in.Name, s.Upstream)
 	if !isInside || s.Redo == nil {
-		return isInside
+		return isInside && (s.isScattered || s.partitions[path.Dir(name)])
 	}
 	isOtherPartition := s.Redo.ReplacesPartitions() && s.readerOf[path.Dir(in.Name)] == nil
 	return s.Redo.part(name) == in.Part && !isOtherPartition
@@ -174,10 +178,18 @@ func (u *Upstream) addStale(all []*Stale, r *Reading, accepted consumed.Entry) [
 	}
 	i := slices.IndexFunc(all, func(s *Stale) bool { return s.Redo == redo })
 	if i < 0 {
-		i, all = len(all), append(all, &Stale{Upstream: u.Name, Redo: redo, readerOf: map[string]*Entry{}})
+		i = len(all)
+		all = append(all, &Stale{
+			Upstream: u.Name, Redo: redo, readerOf: map[string]*Entry{}, partitions: map[string]bool{},
+		})
 	}
 	s := all[i]
 	s.Accepted = append(s.Accepted, accepted)
+	if part := cmp.Or(r.Part, r.Name); u.overwriter(part) != nil {
+		s.partitions[u.partitionOf(part)] = true
+	} else {
+		s.isScattered = true
+	}
 	if redo != nil {
 		s.Readers = append(s.Readers, r.Entry.Run)
 		s.readerOf[dir] = cmp.Or(s.readerOf[dir], r.Entry)

@@ -67,10 +67,14 @@ func (u *Upstream) HasPart(part string) bool {
 	return u.Has(u.writers[part]) && u.overwriter(part) == nil
 }
 
+// partitionOf returns the directory of a part in the output.
+func (u *Upstream) partitionOf(part string) string {
+	return path.Dir(cmp.Or(u.names[part], strings.TrimPrefix(part, u.Name)))
+}
+
 // overwriter returns the latest entry that has emptied the partition of a part, unless it is known to be older.
 func (u *Upstream) overwriter(part string) *Entry {
-	name := cmp.Or(u.names[part], strings.TrimPrefix(part, u.Name))
-	e, writer := u.emptied[path.Dir(name)], u.writers[part]
+	e, writer := u.emptied[u.partitionOf(part)], u.writers[part]
 	if e == nil || writer != nil && writer.Number >= e.Number {
 		return nil
 	}

@@ -52,9 +52,9 @@ func (c *Commit) Choose(
 			return nil, nil, err
 		}
 	}
-	spared, err := c.ReplacePartitions(ctx, partitionsOf(files), present)
+	replaced, spared, err := c.ReplacePartitions(ctx, partitionsOf(files), present)
 	added = slices.DeleteFunc(files, func(f ListedFile) bool { return spared[f.Directory] })
-	return added, append(removed, c.Replaced...), err
+	return added, append(removed, replaced...), err
 }
 
 // WriteIndex writes the next list of consumed files, if that changes. open returns nil if the present one is missing.

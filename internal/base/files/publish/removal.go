@@ -47,7 +47,7 @@ func CheckPartitions(ctx context.Context, c *ledger.Commit, jobID string, loc pl
 		files, present, err = listFiles(jobID, dir, loc, parts)
 	}
 	if err == nil {
-		_, err = c.ReplacePartitions(ctx, partitionsOf(files), present)
+		_, _, err = c.ReplacePartitions(ctx, partitionsOf(files), present)
 	}
 	return err
 }

@@ -188,7 +188,16 @@ func (t *Target) check(o *Output) error {
 	if len(o.Redone) == 0 {
 		return t.checkLacking(o)
 	}
-	return nil
+	return t.checkAppending(o)
+}
+
+// checkAppending stops a job that would append what its run has replaced. Only a replacement spares later runs.
+func (t *Target) checkAppending(o *Output) error {
+	if !o.Appends() || !slices.ContainsFunc(o.Redone, (*ledger.Entry).ReplacesPartitions) {
+		return nil
+	}
+	return fault.Stopf("run %s has replaced partitions of %v, but the job now appends there: redo it with "+
+		"sink.ReplacePartitions", t.Command.Name, o)
 }
 
 // checkLacking returns an error unless an output certainly lacks the run, and has not replaced it.
