@@ -11,7 +11,13 @@ import (
 )
 
 // Exists returns the error for an output that already exists. It matches fs.ErrExist, but its text says what to do.
-func Exists(path string) error {
+// by is plan.Location.By of the job, whose author may expect --overwrite to spare the other partitions.
+func Exists(path string, by []string) error {
+	if len(by) > 0 {
+		return fault.Permanentf("output directory %s already exists: to replace only the partitions that the job "+
+			"writes, give the output the option sink.ReplacePartitions(); --overwrite deletes all partitions, "+
+			"also those that the job does not write%.0w", path, fs.ErrExist)
+	}
 	return fault.Permanentf("output directory %s already exists: remove it, choose another, or replace it with "+
 		"--overwrite%.0w", path, fs.ErrExist)
 }

@@ -157,7 +157,7 @@ func (o *output) check(c contents, named map[string]bool) error {
 		there = true
 		switch {
 		case o.loc.Mode == plan.Create:
-			return manifest.Exists(o.name.String())
+			return manifest.Exists(o.name.String(), o.loc.By)
 		case !inColumns(path.Dir(name)), o.loc.Mode == plan.Replace && !manifest.IsReplaceable(path.Base(name)):
 			reason := manifest.Foreign(o.name.with(o.key(name)).String())
 			return manifest.MayNotChange(o.name.String(), o.loc.Mode, reason)

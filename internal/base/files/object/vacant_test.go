@@ -64,6 +64,17 @@ func TestVacant(t *testing.T) {
 	}
 }
 
+func TestExistingPartitionsAreNamedAsLost(t *testing.T) {
+	b := newBucket()
+	if _, err := b.Put(t.Context(), "dir/out/day=1/part-0.txt", nil, object.Condition{}); err != nil {
+		t.Fatal(err)
+	}
+	loc := b.location(plan.Create)
+	loc.By = []string{"day"}
+	err := publish.Vacant(loc)
+	faulttest.Want(t, err, fault.Permanent, "--overwrite deletes all partitions", "sink.ReplacePartitions()")
+}
+
 // TestAppendOther refuses to add parts that can't be read together with those that are there.
 func TestAppendOther(t *testing.T) {
 	b := newBucket()

@@ -79,7 +79,7 @@ func (o *manifestOutput) Vacant() error {
 
 // checkDirectory refuses the paths that a swap refuses too.
 func (o *manifestOutput) checkDirectory() error {
-	return checkExisting(o.path, o.loc.Mode, func() (string, error) { return foreignStaged(o.path) })
+	return checkExisting(o.path, o.loc, func() (string, error) { return foreignStaged(o.path) })
 }
 
 // Reserve implements StoreOutput.

@@ -47,7 +47,7 @@ func OpenConsumed(ctx context.Context, loc plan.Location) (consumed.Output, erro
 			return consumed.Output{}, nil
 		}
 		if err != nil {
-			return consumed.Output{}, cmp.Or(checkPrevious(path, loc.Mode), err) // checkPrevious has the better message
+			return consumed.Output{}, cmp.Or(checkPrevious(path, loc), err) // checkPrevious has the better message
 		}
 		o, current, err := ConsumedIn(dir, path)
 		if err = errors.Join(err, dir.Close()); current || err != nil {

@@ -130,7 +130,7 @@ func (o *dirOutput) checkDirectory() error {
 	if err := clearManifestLeftovers(o.path, o.loc); err != nil {
 		return err
 	}
-	return checkPrevious(o.path, o.loc.Mode)
+	return checkPrevious(o.path, o.loc)
 }
 
 // stagingOf returns the directory that contains an output's staging directories, and the prefix of their names.

@@ -53,7 +53,7 @@ func (o *dirOutput) acquire() (previous vfs.File, ready string, err error) {
 	for ctx.Err() == nil {
 		previous, locked, err := lockDir(o.path)
 		if err != nil {
-			return nil, "", cmp.Or(checkPrevious(o.path, o.loc.Mode), err) // checkPrevious has the better message
+			return nil, "", cmp.Or(checkPrevious(o.path, o.loc), err) // checkPrevious has the better message
 		}
 		old, err := previous.Stat()
 		if err == nil {

@@ -49,7 +49,7 @@ func newMemOutput(loc plan.Location) (*memOutput, error) {
 	_, exists := memory.outputs[loc.Path]
 	memory.Unlock()
 	if exists {
-		return nil, manifest.Exists(loc.Path)
+		return nil, manifest.Exists(loc.Path, loc.By)
 	}
 	o := &memOutput{path: loc.Path}
 	o.mu.staged = map[string]*memFile{}

@@ -227,6 +227,8 @@ func refusesExisting(t *testing.T, k kind, path string) {
 	k.occupy(t, path)
 	_, err := k.open("job-1", plan.Location{Path: path})
 	faulttest.Want(t, err, fault.Permanent, path, "already exists", "remove it")
+	_, err = k.open("job-1", plan.Location{Path: path, By: []string{"day"}})
+	faulttest.Want(t, err, fault.Permanent, path, "--overwrite deletes all partitions", "sink.ReplacePartitions()")
 }
 
 func replacesNothing(t *testing.T, k kind, path string) {

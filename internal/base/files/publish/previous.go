@@ -21,17 +21,17 @@ import (
 //
 // Replacing removes a directory with everything in it, so all of that must look like an output. Appending removes
 // nothing, but the directory may hold only files, and directories such as country=DE.
-func checkPrevious(path string, mode plan.Mode) error {
-	return checkExisting(path, mode, func() (string, error) {
-		if mode == plan.Create {
+func checkPrevious(path string, loc plan.Location) error {
+	return checkExisting(path, loc, func() (string, error) {
+		if loc.Mode == plan.Create {
 			return "it exists", nil
 		}
-		return unexpectedEntry(path, mode)
+		return unexpectedEntry(path, loc.Mode)
 	})
 }
 
 // checkExisting returns an error if something is at a path that can't be swapped, or for which refuse gives a reason.
-func checkExisting(path string, mode plan.Mode, refuse func() (reason string, _ error)) error {
+func checkExisting(path string, loc plan.Location, refuse func() (reason string, _ error)) error {
 	info, err := vfs.Lstat(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -47,10 +47,10 @@ func checkExisting(path string, mode plan.Mode, refuse func() (reason string, _ 
 		return fmt.Errorf("output %s: look at what is there: %w", path, err)
 	case reason == "":
 		return nil
-	case mode == plan.Create:
-		return manifest.Exists(path)
+	case loc.Mode == plan.Create:
+		return manifest.Exists(path, loc.By)
 	}
-	return manifest.MayNotChange(path, mode, reason)
+	return manifest.MayNotChange(path, loc.Mode, reason)
 }
 
 // whyNotSwappable returns why a directory can't be exchanged for another one. It returns an empty string if it can.

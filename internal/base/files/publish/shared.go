@@ -211,5 +211,5 @@ func Vacant(loc plan.Location) error {
 	case hasManifestLeftovers(path): // Stage removes them, or says whose they are
 		return nil
 	}
-	return checkPrevious(path, loc.Mode)
+	return checkPrevious(path, loc)
 }

@@ -195,7 +195,7 @@ func (o *dirOutput) checkSwappable(previous vfs.File, needsLocks bool) error {
 	if _, err := previous.TryLock(); needsLocks && tempdir.IsLockless(err) {
 		return fault.Permanentf("this file system has no locks, which an output with consumed files or names of runs needs: choose another output: %w", err)
 	}
-	if err := checkPrevious(o.path, o.loc.Mode); err != nil || o.loc.Mode == plan.Append {
+	if err := checkPrevious(o.path, o.loc); err != nil || o.loc.Mode == plan.Append {
 		return err
 	}
 	was, err := vfs.ReadRegular(filepath.Join(o.staging.dir, previousName), maxIdentity)
