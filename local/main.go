@@ -269,7 +269,7 @@ func show(ctx context.Context, result io.Writer, job *engine.Job, config Config)
 	unshown.Warnings = config.warned.Add(out.Warnings...)
 	switch {
 	case config.Quiet || config.JSON || errors.Is(err, errClosedPipe):
-		render.Warnings(os.Stderr, unshown)
+		render.Essentials(os.Stderr, unshown)
 	case err != nil:
 		render.PartialCounters(os.Stderr, out)
 		render.Warnings(os.Stderr, unshown)

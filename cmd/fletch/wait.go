@@ -133,7 +133,7 @@ func (v *viewer) follow(ctx context.Context, c *cli.Context, cluster *client.Cli
 	case !v.json && !v.quiet:
 		render.Summary(c.App.ErrWriter, unshown)
 	default:
-		render.Warnings(c.App.ErrWriter, unshown)
+		render.Essentials(c.App.ErrWriter, unshown)
 	}
 	return nil
 }

@@ -27,7 +27,10 @@ func TestQuarantine(t *testing.T) {
 
 	c.Run(t, 0, "run", "--quiet", "--partitions", "3", job, "--input", dir+"/good.txt", "--output", dir+"/want")
 	id := c.Detach(t, "--partitions", "3", "--max-failed-records", "4", job, "--input", dir+"/spoiled.txt", "--output", dir+"/got")
-	c.Run(t, 0, "job", "wait", "--quiet", id)
+	warned := c.Run(t, 0, "job", "wait", "--quiet", id).Stderr
+	if !strings.HasPrefix(warned, "warning: quarantined 4 records") || strings.Count(warned, "\n") != 1 {
+		t.Errorf("with --quiet, standard error has %q", warned)
+	}
 	if !maps.EqualFunc(harness.Parts(t, dir+"/got"), harness.Parts(t, dir+"/want"), bytes.Equal) {
 		t.Error("the parts differ from those of an input without the records")
 	}

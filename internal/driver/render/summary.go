@@ -87,7 +87,16 @@ func Summary(w io.Writer, j report.Job) {
 	}
 }
 
-// Warnings writes the warnings of a job. Commands call it when they print no summary.
+// Essentials writes what a command shows even if it prints no summary: the warnings, and as one more of them, the
+// records that the outputs lack.
+func Essentials(w io.Writer, j report.Job) {
+	Warnings(w, j)
+	if j.FailedRecords > 0 && j.State == report.Succeeded {
+		fmt.Fprintf(w, "warning: %s\n", quarantined(&j))
+	}
+}
+
+// Warnings writes the warnings of a job.
 func Warnings(w io.Writer, j report.Job) {
 	for _, text := range j.Warnings {
 		fmt.Fprintf(w, "warning: %s\n", terminal.Line(text))
