@@ -19,6 +19,7 @@ type buffer struct {
 	hold   *input.Hold // the memory of bytes
 
 	file   plan.FileRange
+	span   lines.Range
 	end    int64  // messages that begin at this offset or later are not wanted: after a sample, or known damage
 	offset int64  // of bytes; in a compressed file, in its plain content
 	bytes  []byte // read, and not yet consumed
@@ -59,6 +60,7 @@ func (b *buffer) readChunk() error {
 		return err
 	}
 	b.file = chunk.In
+	b.span = chunk.Range
 	b.end = min(chunk.Range.To, cmp.Or(chunk.In.DamagedAt, math.MaxInt64))
 	b.ahead = slices.Clip(chunk.Text)
 	b.last = chunk.Last

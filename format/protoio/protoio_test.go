@@ -123,6 +123,7 @@ func contentOf(t *testing.T, dir string) (all []byte) {
 type failure struct {
 	Error, File, Record, Lost string
 	Offset                    int
+	LostBytes                 int `json:"lost_bytes"`
 }
 
 // copyAll copies messages, and returns the output's content and quarantine.
@@ -295,7 +296,14 @@ func TestDamage(t *testing.T) {
 				got, failed, err = copyAll[field](t, dir, quarantining, source.KeepBeforeDamage())
 				isListed := len(failed) == 1 && failed[0].Offset == len(good)
 				if err != nil || !isListed || !bytes.Equal(got, slices.Concat(good, rest)) {
-					t.Errorf("before the damage: got %d bytes and %v, error %v", len(got), failed, err)
+					t.Fatalf("before the damage: got %d bytes and %v, error %v", len(got), failed, err)
+				}
+				lost := len(c.tail)
+				if suffix != "" { // the place in a compressed file is unknown
+					lost = len(content)
+				}
+				if failed[0].LostBytes != lost {
+					t.Errorf("%d bytes count as lost, want %d", failed[0].LostBytes, lost)
 				}
 			})
 		}

@@ -11,7 +11,6 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"fletch/engine"
 	"fletch/engine/exec"
 	"fletch/fault"
 	"fletch/format/internal/input"
@@ -101,7 +100,7 @@ func (s *scanner) peek() (f frame, ok bool, err error) {
 		if s.doubt != nil {
 			return f, false, s.doubt
 		}
-		return f, false, engine.Damaged(s.file.Path, s.offset, fmt.Errorf("%s: %d or more zeros follow, "+
+		return f, false, s.span.Damaged(s.file.Path, s.offset, fmt.Errorf("%s: %d or more zeros follow, "+
 			"as an unfinished download or a crash leaves them: write the file again, or give Read the option "+
 			"protoio.EmptyMessages() if they are messages without fields",
 			input.Position(s.file.Path, s.offset), holeBytes))
@@ -138,7 +137,7 @@ func (s *scanner) take(f frame, alive func()) (message []byte, err error) {
 // damaged returns the error for damage from an offset of the current file on.
 func (s *scanner) damaged(offset int64, what string) error {
 	where := input.Position(s.file.Path, offset)
-	return engine.Damaged(s.file.Path, offset, errors.New(where+": "+what+": copy or write it again"))
+	return s.span.Damaged(s.file.Path, offset, errors.New(where+": "+what+": copy or write it again"))
 }
 
 // whyBad returns why the message of a frame can't be a record, or nil. It leaves what only decoding shows to the

@@ -113,7 +113,8 @@ func OnlyNewFiles() Option { return func(o *options) { o.onlyNew = true } }
 //   - of truncated compressed text, the complete records, although no checksum covers the last ones
 //   - of corrupt compressed text, only the earlier members of gzip, because corruption may begin long before it is
 //     found
-//   - of a WARC file that ends within a record, the earlier records
+//   - of a WARC file that ends within a record, and of a damaged protobuf file, the earlier records; if the damage is
+//     inside sound compression, the reported loss is the whole file's size
 //   - of Parquet and Arrow, the row groups or batches before the damaged one, but nothing of a file without a valid
 //     footer
 func KeepBeforeDamage() Option { return func(o *options) { o.keepBeforeDamage = true } }

@@ -59,6 +59,17 @@ func TestQuarantine(t *testing.T) {
 	}
 }
 
+func TestOnlyTheCutRecordIsLost(t *testing.T) {
+	const fragment = "WARC/1"
+	in, job := filepath.Join(t.TempDir(), "in"), engine.NewJob("test")
+	os.WriteFile(in, []byte(resources("a", "b")+fragment), 0o644)
+	textio.Write(contentsIn(job, in, source.KeepBeforeDamage()), in+".out")
+	result, err := local.Run(t.Context(), job, local.Config{MaxFailedRecords: 1})
+	if err != nil || result.Lost.FileBytes != int64(len(fragment)) {
+		t.Errorf("got %+v, %v", result.Lost, err)
+	}
+}
+
 func TestTypeOfNoRecordWarns(t *testing.T) {
 	in, job := filepath.Join(t.TempDir(), "in"), engine.NewJob("test")
 	os.WriteFile(in, []byte(resources("a")), 0o644)

@@ -7,7 +7,6 @@ import (
 	"math"
 	"strings"
 
-	"fletch/engine"
 	"fletch/fault"
 	"fletch/format/internal/input"
 )
@@ -33,7 +32,8 @@ const sampleSurveyBytes = 64 << 20
 func (r *reader) resume(why malformedError) error {
 	in, offset := &r.in, r.in.record.Offset
 	if in.surveyed { // and has found no end of this record
-		return engine.Damaged(in.chunk.In.Path, offset, fmt.Errorf("%s: %w: %s", r.current(), why, rewriteAdvice))
+		err := fmt.Errorf("%s: %w: %s", r.current(), why, rewriteAdvice)
+		return in.chunk.Range.Damaged(in.chunk.In.Path, offset, err)
 	}
 	limit := int64(math.MaxInt64)
 	if r.task.Sampled() {

@@ -135,6 +135,9 @@ func (f *File) Unread(p []byte) {
 // valid once some of the text has been read.
 func (f *File) Converted() bool { return f.text != nil && f.text.converted }
 
+// Verbatim reports whether offsets in the text are also those in the file, which is neither compressed nor decoded.
+func (f *File) Verbatim() bool { return f.text == nil }
+
 // Window returns how much memory decompressing the file needs, apart from small buffers. Once the first bytes have been
 // read, it returns zero.
 func (f *File) Window() int {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"fletch/engine/exec"
+	"fletch/fault"
 	"fletch/internal/base/files/content"
 )
 
@@ -18,6 +19,17 @@ const (
 type Range struct {
 	From, To int64  // see input.File.Range
 	Head     []byte // the beginning of the file's text, without a byte order mark
+	verbatim bool   // see input.File.Verbatim
+}
+
+// Damaged is engine.Damaged for an offset in the range's text. If that is also the place in the file, only the bytes
+// from there on count as lost.
+func (r Range) Damaged(file string, offset int64, err error) error {
+	damage := &exec.Damage{File: file, Offset: offset, Err: err}
+	if r.verbatim {
+		damage.Stored = offset
+	}
+	return fault.WithClass(fault.User, damage)
 }
 
 // beginChunks finds the first chunk.
@@ -30,6 +42,7 @@ func (in *rangeReader) beginChunks(from, first int64) error {
 		return err
 	}
 	in.span = Range{From: from, To: in.end, Head: bytes.TrimPrefix(head, []byte(content.Mark))}
+	in.span.verbatim = in.file.Verbatim()
 	if from > 0 {
 		first = max(from-BeforeBytes, int64(len(head)-len(in.span.Head)))
 	}
