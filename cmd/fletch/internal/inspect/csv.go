@@ -24,6 +24,10 @@ func (in *Input) inferCSV(ctx context.Context, first head) error {
 		return fmt.Errorf("input %s has no row that can be read as CSV", in.Pattern)
 	}
 	width := len(t.names)
+	hasRecordedNames := !d.header && len(in.recorded.columns) == width
+	if hasRecordedNames {
+		copy(t.names, in.recorded.columns)
+	}
 	if d.header && !t.nameColumns(in.config.Strings == "*") {
 		in.note("Some columns have the same name, so all are read by their position.")
 		d.header, d.skipLines = false, d.rows(first, dialectRows)[0].End
@@ -50,7 +54,10 @@ func (in *Input) inferCSV(ctx context.Context, first head) error {
 	if (in.Estimated || in.config.OtherFiles) && slices.ContainsFunc(in.Record.Inner, func(c *probe.Column) bool { return isNumber(c.Type) }) {
 		options.add(csvio.ExactNumbers(), "ExactNumbers()")
 	}
-	if d.header {
+	if in.recorded.null != "" && slices.Contains(in.config.Null, in.recorded.null) {
+		options.add(csvio.EmptyStrings(), "EmptyStrings()")
+	}
+	if d.header || hasRecordedNames {
 		if in.addDirectories(); in.partial && !d.shortRows {
 			options.add(csvio.Partial(), "Partial()")
 		}

@@ -124,6 +124,10 @@ func (in *Input) namedFormat(name string) string {
 // formatOf returns the format of a file, or nothing if it is blank. CSV without a name that says so is text.
 func (in *Input) formatOf(ctx context.Context, f plan.FileRange) (string, error) {
 	given, named := in.namedFormat(""), in.namedFormat(f.Path)
+	if given == "" && suffixOf(f.Path) == ".pb" {
+		return "", fmt.Errorf("input %s has Protocol Buffers files, which this command can't show, because they don't "+
+			"describe their fields: read them in a job, with protoio.Read and their message type", in.Pattern)
+	}
 	if given == Parquet || given == Arrow {
 		return given, nil
 	}

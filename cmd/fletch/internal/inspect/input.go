@@ -51,6 +51,7 @@ type Input struct {
 	unended  bool     // only the beginning of the pipe was read, so Rows and Bytes are lower bounds
 
 	checkpoint *storedCheckpoint // nil unless that is the format
+	recorded   recordedDialect   // zero unless the input is an output that has one
 }
 
 // Open examines the table, the files or the pipe that a pattern names.
@@ -88,6 +89,7 @@ func (in *Input) examineFiles(ctx context.Context) error {
 		in.describeCheckpoint()
 		return nil
 	}
+	in.useRecordedDialect(ctx)
 	first, err := in.detectFormat(ctx)
 	if err != nil {
 		return err

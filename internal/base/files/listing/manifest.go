@@ -82,6 +82,29 @@ func IsOwnPart(ctx context.Context, r plan.FileRange) bool {
 	return string(peekManifest(ctx, dir+options, int64(len(manifest.Beginning)))) == manifest.Beginning
 }
 
+// CommonDialect returns the plan.Location.Dialect that the outputs of some files have recorded. It is empty unless all
+// files are parts with the same one.
+func CommonDialect(ctx context.Context, files []plan.FileRange) (common string) {
+	known := map[string]string{} // by directory
+	for i, f := range files {
+		name, options := nameAndOptions(f)
+		dialect := ""
+		for _, dir := range ledger.OutputsOf(name) {
+			if _, isKnown := known[dir]; !isKnown {
+				known[dir] = manifest.Parse(peekManifest(ctx, cmp.Or(dir, ".")+options, manifest.MaxBytes)).Dialect
+			}
+			if dialect = known[dir]; dialect != "" {
+				break
+			}
+		}
+		if dialect == "" || i > 0 && dialect != common {
+			return ""
+		}
+		common = dialect
+	}
+	return common
+}
+
 // IsIntactPart reports whether a file is a part of an output, and still has the checksum in its manifest. It reads all
 // of such a file, and calls alive meanwhile.
 func IsIntactPart(ctx context.Context, r plan.FileRange, alive func()) (bool, error) {
