@@ -123,7 +123,7 @@ func TestManyRounds(t *testing.T) {
 	}
 	var summary strings.Builder
 	if render.Summary(&summary, done); !strings.Contains(summary.String(), "loop of stage 1, Iterate (local/iterate_test.go:") ||
-		!strings.Contains(summary.String(), "ended at its maximum of 60 rounds") {
+		!strings.Contains(summary.String(), "ran 60 of 60 rounds") {
 		t.Error(summary.String())
 	}
 }

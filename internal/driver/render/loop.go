@@ -29,7 +29,7 @@ func describeLoop(j *report.Job, l *report.Loop) string {
 	case l.Converged:
 		text = "converged after " + units.Plural(l.Rounds, "round")
 	case l.Ended:
-		text = "ended at its maximum of " + units.Plural(l.Rounds, "round")
+		text = fmt.Sprintf("ran %d of %s", l.Rounds, units.Plural(l.MaxRounds, "round"))
 	}
 	if l.Rounds > 0 {
 		text += ", " + units.Duration(seconds/float64(l.Rounds)) + " a round"

@@ -13,7 +13,7 @@ export function loops(journal) {
     const stages = journal.stages.filter((s) => s.loop === head && !s.skipped);
     const { rounds = 0, ended, converged } = journal.loops.get(head) ?? {};
     const open = stages.some((s) => s.planned !== null) ? `round ${count(rounds + 1)} of at most ${count(most)}` : 'not begun';
-    const text = converged ? `converged after ${several(rounds, 'round')}` : ended ? `ended at its maximum of ${several(rounds, 'round')}` : open;
+    const text = converged ? `converged after ${several(rounds, 'round')}` : ended ? `ran ${count(rounds)} of ${several(most, 'round')}` : open;
     return h('div', { class: 'loop' }, h('p', null, '↻ ', h('b', null, op), ' ', h('code', null, site ?? ''), `, a loop of stage${stages.length > 1 ? 's' : ''} ${stages.map((s) => s.id).join(', ')}: ${text}`,
       !ended && !journal.ended && h('progress', { max: String(most), value: String(rounds), 'aria-label': `rounds of ${op}` })),
       roundTimes([...journal.clocks.get(head)?.times ?? []]));
