@@ -141,8 +141,8 @@ func usageError(c *cli.Context, err error, _ bool) error {
 	hint := ""
 	if name := spelling.UnknownFlag(err); name != "" {
 		err = fmt.Errorf("there is no flag --%s", name)
-		if asksSubmitToExplain(c, name) {
-			return usagef("%w for fletch submit: %s", err, explainAdvice)
+		if advice := runOnlyAdvice(c, name); advice != "" {
+			return usagef("%w for fletch submit: %s", err, advice)
 		}
 		if buildsJobs := takesJobFlags(c.Command) || c.Command.Name == "build"; buildsJobs && slices.Contains(goBuildFlags, name) {
 			return usagef("%w for %s: give the flags of go build in GOFLAGS, as in GOFLAGS=-%s=VALUE", err, c.Command.HelpName, name)
@@ -166,8 +166,8 @@ func usageError(c *cli.Context, err error, _ bool) error {
 // job.
 func misplaced(c *cli.Context, err error) error {
 	name := spelling.UnknownFlag(err)
-	if asksSubmitToExplain(c, name) {
-		return fmt.Errorf("%w: %s", err, explainAdvice)
+	if advice := runOnlyAdvice(c, name); advice != "" {
+		return fmt.Errorf("%w: %s", err, advice)
 	}
 	if !slices.Contains(flagNames(c.Command), name) {
 		return err
@@ -175,10 +175,25 @@ func misplaced(c *cli.Context, err error) error {
 	return fmt.Errorf("%w: --%[2]s is a flag of Fletch and must precede the job: %[3]s --%[2]s JOB", err, name, c.Command.HelpName)
 }
 
-const explainAdvice = "fletch run --explain JOB shows what the job would do, and needs no cluster"
-
-func asksSubmitToExplain(c *cli.Context, flag string) bool {
-	return c.Command.Name == "submit" && flag == "explain"
+// runOnlyAdvice returns what to do instead if fletch submit has got a flag that only fletch run has. Otherwise it
+// returns an empty string.
+func runOnlyAdvice(c *cli.Context, flag string) string {
+	if c.Command.Name != "submit" {
+		return ""
+	}
+	switch flag {
+	case "memory", "parallelism":
+		return fmt.Sprintf("on a cluster, %[1]s is a setting of the workers: fletch worker --%[1]s", flag)
+	case "tmp":
+		return "on a cluster, the directory for intermediate data is a setting of the workers: fletch worker --dir"
+	case "journal", "report":
+		return "the masters keep the journal of each job, and fletch job report ID makes a page of it"
+	case "check":
+		return "fletch run --check JOB tests the job, and needs no cluster"
+	case "explain":
+		return "fletch run --explain JOB shows what the job would do, and needs no cluster"
+	}
+	return ""
 }
 
 func flagNames(c *cli.Command) (names []string) {

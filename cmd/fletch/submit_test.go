@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 
@@ -10,6 +11,21 @@ import (
 
 	"fletch/local"
 )
+
+func TestSubmitExplainsFlagsOfRun(t *testing.T) {
+	c := &cli.Context{Command: submitCommand()}
+	for _, name := range flagNames(runCommand()) {
+		if isKnown := slices.Contains(flagNames(c.Command), name); isKnown == (runOnlyAdvice(c, name) != "") {
+			t.Errorf("fletch submit must have either --%s or advice for it", name)
+		}
+	}
+	var stderr strings.Builder
+	code := run(strings.Fields("fletch submit --memory 64MiB p.so"), io.Discard, &stderr)
+	const want = "a setting of the workers: fletch worker --memory"
+	if code != local.ExitUsage || !strings.Contains(stderr.String(), want) {
+		t.Errorf("exit code %d: %s", code, &stderr)
+	}
+}
 
 func TestSubmitPointsToRunForExplain(t *testing.T) {
 	const want = "fletch run --explain JOB"
