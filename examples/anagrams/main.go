@@ -13,7 +13,7 @@ import (
 )
 
 // mapper emits each word of a line, with its sorted letters as the key.
-func mapper(t *engine.Task, line string, emit func(engine.KV[string, string])) error {
+func mapper(_ *engine.Task, line string, emit func(engine.KV[string, string])) error {
 	for word := range strings.FieldsSeq(strings.ToLower(line)) {
 		emit(engine.Pair(string(slices.Sorted(slices.Values([]rune(word)))), word))
 	}
@@ -21,7 +21,7 @@ func mapper(t *engine.Task, line string, emit func(engine.KV[string, string])) e
 }
 
 // reducer gets all words with the same letters.
-func reducer(t *engine.Task, letters string, words iter.Seq[string], emit func(string)) error {
+func reducer(t *engine.Task, _ string, words iter.Seq[string], emit func(string)) error {
 	if different := slices.Compact(slices.Sorted(words)); len(different) > 1 {
 		t.Add("anagrams", 1)
 		emit(strings.Join(different, " "))

@@ -213,16 +213,15 @@ func (c *checker) needs(m *Needs) plan.Needs {
 // LocationOf returns the message for a location.
 func LocationOf(l plan.Location) *Location {
 	return &Location{Path: []byte(l.Path), Suffix: l.Suffix, Mode: uint32(l.Mode), By: l.By, FileBytes: l.FileBytes,
-		Dialect: l.Dialect,
 		FileRows: l.FileRows, Files: int64(l.Files), Consumes: []byte(l.Consumes), CopyOf: []byte(l.CopyOf),
-		Table: l.Table, ByManifest: l.ByManifest, Members: BytesOf(l.Members), ReplacesPartitions: l.ReplacesPartitions}
+		Table: l.Table, ByManifest: l.ByManifest, Members: BytesOf(l.Members), ReplacesPartitions: l.ReplacesPartitions,
+		Dialect: l.Dialect}
 }
 
 // Plan returns the location in a message.
 func (m *Location) Plan() plan.Location {
 	return plan.Location{Path: string(m.GetPath()), Suffix: m.GetSuffix(), Mode: plan.Mode(m.GetMode()), By: m.GetBy(), FileBytes: m.GetFileBytes(),
-		Dialect: m.GetDialect(),
 		FileRows: m.GetFileRows(), Files: int(m.GetFiles()), CopyOf: string(m.GetCopyOf()),
 		Consumes: string(m.GetConsumes()), Table: m.GetTable(), ByManifest: m.GetByManifest(),
-		Members: Strings(m.GetMembers()), ReplacesPartitions: m.GetReplacesPartitions()}
+		Members: Strings(m.GetMembers()), ReplacesPartitions: m.GetReplacesPartitions(), Dialect: m.GetDialect()}
 }
