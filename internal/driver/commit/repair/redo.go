@@ -246,7 +246,11 @@ func (t *Target) checkLacking(o *Output) error {
 // mayHaveNoEntry reports whether the run would have left no trace in an output. A database keeps state only from its
 // first named or incremental run on.
 func (t *Target) mayHaveNoEntry(o *Output) bool {
-	isPlainLoad := t.origins[0].Kind == ledger.Full && t.origins[0].Name == ""
+	// The entry of an earlier redo has a name, even if the run had none.
+	isUnnamed := func(e *ledger.Entry) bool { return t.isOfRun(e) && e.Kind == ledger.Full && e.Name == "" }
+	isPlainLoad := slices.ContainsFunc(t.Outputs, func(other *Output) bool {
+		return slices.ContainsFunc(other.History.Entries, isUnnamed)
+	})
 	isDatabase := o.Connector != nil && !o.WritesTable()
 	keptState := slices.ContainsFunc(o.History.Entries, func(e *ledger.Entry) bool { return e.Submitted < t.Submitted })
 	return isPlainLoad && isDatabase && o.Appends() && !keptState
