@@ -17,7 +17,7 @@ func newSampler(n int) sampler {
 	return sampler{n: uint64(n), octaves: uint64(bits.Len(uint(n)))}
 }
 
-func (s sampler) draw(random *rand.PCG) uint64 {
+func (s sampler) draw(random rand.Source) uint64 {
 	for {
 		b, fraction := bits.Mul64(random.Uint64(), s.octaves)
 		base := uint64(1) << b
