@@ -4,6 +4,7 @@ import (
 	"errors"
 	"reflect"
 	"slices"
+	"unsafe"
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/lookup"
@@ -29,14 +30,27 @@ func NewLookup[K, V any](pairs Dataset[KV[K, V]]) Lookup[K, V] {
 }
 
 // Get returns the value of a key, and whether the table has the key. Keys are compared as in a grouping. The caller may
-// change and keep the value, so one with slices, maps or pointers is copied for each call.
+// change and keep the value, so one with slices, maps or pointers is copied for each call. Goroutines that the function
+// starts may call Get at the same time.
 func (l Lookup[K, V]) Get(t *Task, key K) (value V, ok bool) {
-	r := t.reader(l.table)
-	*(*K)(r.Key) = key
-	if found := r.Find(); found != nil {
-		return *(*V)(found), true
+	table := t.table(l.table)
+	if table == nil { // the task fails
+		return value, false
 	}
-	return value, false
+	if table.IsPlain {
+		if found := table.FindPlain(unsafe.Pointer(&key)); found != nil {
+			return *(*V)(found), true
+		}
+		return value, false
+	}
+	s := table.NewSearch()
+	*(*K)(s.Key) = key
+	if found := s.Find(); found != nil {
+		value = *(*V)(found)
+		ok = true
+	}
+	s.Close()
+	return value, ok
 }
 
 func (in dataset) newLookup(kv reflect.Type) *lookup.Operator {
@@ -74,9 +88,7 @@ func (all lookups) exchanges() (nodes []int) {
 // task returns the Task for the operator's function.
 func (all lookups) task(t *exec.Task, op *exec.Operator) *Task {
 	task := taskOf(t, op)
-	for _, l := range all {
-		task.lookups = append(task.lookups, lookupUse{table: l})
-	}
+	task.lookups = lookup.NewReaders(t, op.ID, all)
 	return task
 }
 
@@ -102,26 +114,17 @@ func (in dataset) withTask(
 	return out
 }
 
-// lookupUse is a table that a function may read.
-type lookupUse struct {
-	table  *lookup.Operator
-	reader *lookup.Reader // nil until it does
-}
-
 var errLookupNotVisible = errors.New("the function reads a Lookup that its operator does not have: " +
 	"call NewLookup before this operator, in the same job, and inside the same loop if it depends on the loop's state")
 
-// reader returns the task's reader of a table. It unwinds the run if the function may not read that.
-func (t *Task) reader(table *lookup.Operator) *lookup.Reader {
+// table returns the table of a lookup. If the function may not read that, or it can't be built, the run fails: see
+// exec.Task.Refuse. The result is then nil.
+func (t *Task) table(of *lookup.Operator) *lookup.Table {
 	for i := range t.lookups {
-		if use := &t.lookups[i]; use.table == table {
-			if use.reader == nil {
-				use.reader = table.Open(t.task)
-			}
-			return use.reader
+		if r := &t.lookups[i]; r.Operator == of {
+			return r.Table()
 		}
 	}
-	t.task.EnterMany(t.op.ID) // no record is to blame
-	t.task.Fail(t.op.ID, errLookupNotVisible)
+	t.task.Refuse(t.op, errLookupNotVisible)
 	return nil
 }

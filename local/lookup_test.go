@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"fletch/engine"
+	"fletch/engine/agg"
 	"fletch/fault"
 	"fletch/format/fileio"
 	"fletch/format/sink"
@@ -47,6 +48,30 @@ func TestLookupComparesAsKeys(t *testing.T) {
 	keys := engine.FromSlice(job, []key{{elsewhere, []string{"ab"}}, {noon, nil}, {noon, []string{"a", "b"}}})
 	if got, err := local.Collect(t.Context(), finding(keys, table)); err != nil || !slices.Equal(got, []int{2, 1}) {
 		t.Errorf("got %v: %v", got, err)
+	}
+}
+
+// TestLookupOfIntegers has keys that are compared by their memory, and keys whose memory has more than they have.
+func TestLookupOfIntegers(t *testing.T) {
+	type dense struct {
+		A [2]int16
+		B int32
+	}
+	type skipping struct {
+		A int64
+		B int64 `fletch:"-"`
+	}
+	findsEach(t, func(n int64) dense { return dense{[2]int16{1, int16(n % 7)}, int32(n / 7)} })
+	findsEach(t, func(n int64) skipping { return skipping{n, n + 1} })
+}
+
+func findsEach[K any](t *testing.T, key func(int64) K) {
+	t.Helper()
+	job := engine.NewJob("integers")
+	table := engine.NewLookup(engine.KeyBy(engine.Range(job, 0, 100), key))
+	got, err := local.Collect(t.Context(), finding(engine.Map(engine.Range(job, 98, 102), key), table))
+	if err != nil || !slices.Equal(got, []int64{98, 99}) {
+		t.Errorf("%T: got %v: %v", key, got, err)
 	}
 }
 
@@ -94,6 +119,32 @@ func TestLookupMistakes(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("the error is %v, want %q", err, test.want)
 		}
+	}
+}
+
+// TestLookupWithTwoValues follows each piece of advice in the error.
+func TestLookupWithTwoValues(t *testing.T) {
+	job := engine.NewJob("two values")
+	pairs, zero := residues(job, 11), engine.Range(job, 0, 1)
+	_, err := local.Collect(t.Context(), finding(zero, engine.NewLookup(pairs)))
+	if err == nil || !strings.Contains(err.Error(), "DistinctBy or Reduce, or collect them with agg.List") {
+		t.Errorf("the error is %v", err)
+	}
+	for want, chosen := range map[int64]engine.Dataset[residue]{
+		0:  engine.DistinctBy(pairs, func(r residue) int64 { return r.Key }),
+		10: engine.Reduce(pairs, func(a, b int64) int64 { return max(a, b) }),
+	} {
+		got, err := local.Collect(t.Context(), finding(zero, engine.NewLookup(chosen)))
+		if err != nil || !slices.Equal(got, []int64{want}) {
+			t.Errorf("got %v, want %d: %v", got, want, err)
+		}
+	}
+	lists := engine.Summarize(pairs, func(r *residue, all *engine.KV[int64, []int64]) agg.Columns {
+		return agg.Columns{agg.Key(&all.Key, &r.Key), agg.List(&all.Value, &r.Value)}
+	})
+	got, err := local.Collect(t.Context(), finding(zero, engine.NewLookup(lists)))
+	if err != nil || len(got) != 1 || !slices.Equal(got[0], []int64{0, 10}) {
+		t.Errorf("got %v: %v", got, err)
 	}
 }
 

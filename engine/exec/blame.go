@@ -127,6 +127,9 @@ func (t *Task) WithOperator(err error) error {
 // recovered returns the error of a run. A deferred function calls it with the value of recover, and with whether the run
 // reached its end.
 func (t *Task) recovered(value any, ended bool) error {
+	if err := t.failureElsewhere(); err != nil { // the function has gone on without an answer, and may have failed for that
+		return err
+	}
 	if t.aborted != nil {
 		return t.verified(t.aborted)
 	}

@@ -12,6 +12,9 @@ func InRun() bool { return calledBy("fletch/engine/exec.Program.Run") }
 // InTask is like InRun, but is also true within Program.Guard.
 func InTask() bool { return calledBy("fletch/engine/exec.Program.") }
 
+// OnCoroutine reports whether the calling goroutine is that of a coroutine, and not one that the job's code has started.
+func OnCoroutine() bool { return calledBy("fletch/engine/coro.(*Coroutine).body") }
+
 // calledBy reports whether the name of a function on the stack has a prefix. Nothing else tells a task's goroutine from
 // one that the job's code has started: see docs/internals/tricks.md. It returns false if the stack is too deep.
 func calledBy(prefix string) bool {

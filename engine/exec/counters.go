@@ -2,6 +2,7 @@ package exec
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -16,61 +17,72 @@ const (
 	maxCounterBytes = 256 // of a name
 )
 
-// counters are the user's counters of one run. Only the run changes them, but any goroutine may call values.
+// counters are the user's counters of one run. They are safe for concurrent use.
 type counters struct {
-	mu     sync.Mutex // guards byName, except that the run reads it without the lock
-	byName map[string]*atomic.Int64
+	adding sync.Mutex
+	byName atomic.Pointer[map[string]*atomic.Int64] // a new name replaces the map, so that counting needs no lock
 }
 
-// values returns nil if c is nil.
+func (c *counters) all() map[string]*atomic.Int64 {
+	if all := c.byName.Load(); all != nil {
+		return *all
+	}
+	return nil
+}
+
+// values returns nil if c is nil or empty.
 func (c *counters) values() map[string]int64 {
-	if c == nil {
+	if c == nil || c.all() == nil {
 		return nil
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	all := make(map[string]int64, len(c.byName))
-	for name, n := range c.byName {
-		all[name] = n.Load()
+	values := map[string]int64{}
+	for name, n := range c.all() {
+		values[name] = n.Load()
 	}
-	return all
+	return values
 }
 
-// Count adds n to one of the user's counters, unless another stage counts for the current node. It unwinds the run if there are
-// too many counters, or a name is too long: such names are probably made of data.
-func (t *Task) Count(name string, n int64) {
-	if slices.Contains(t.CountedElsewhere, t.op) {
+// add returns the counter of a name, which is new unless another goroutine has just added it.
+func (c *counters) add(name string) (*atomic.Int64, error) {
+	c.adding.Lock()
+	defer c.adding.Unlock()
+	known := c.all()
+	switch {
+	case known[name] != nil:
+		return known[name], nil
+	case len(name) > maxCounterBytes:
+		return nil, fmt.Errorf("a counter's name has %d bytes, at most %d are kept: %.40q", len(name), maxCounterBytes, name)
+	case len(known) == maxCounters:
+		return nil, fmt.Errorf("more than %d counters, the last is %q: count by key with an operator such as Count instead",
+			maxCounters, name)
+	}
+	all := maps.Clone(known)
+	if all == nil {
+		all = map[string]*atomic.Int64{}
+	}
+	all[strings.Clone(name)] = new(atomic.Int64) // name may be a view
+	c.byName.Store(&all)
+	return all[name], nil
+}
+
+// Count adds n to one of the user's counters, unless another stage counts for the operator. It fails the run if there
+// are too many counters, or a name is too long: such names are probably made of data. Any goroutine may call it.
+func (t *Task) Count(op *Operator, name string, n int64) {
+	if slices.Contains(t.CountedElsewhere, op.ID) {
 		return
 	}
-	if t.counters == nil {
-		t.beginCounters()
-	}
-	counter := t.counters.byName[name]
+	counter := t.counters.all()[name]
 	if counter == nil {
-		counter = t.newCounter(name)
+		var err error
+		if counter, err = t.counters.add(name); err != nil {
+			t.Refuse(op, err)
+			return
+		}
+		if t.Search == nil {
+			t.Progress.counters.Store(&t.counters)
+		}
 	}
 	counter.Add(n)
-}
-
-func (t *Task) beginCounters() {
-	t.counters = &counters{byName: map[string]*atomic.Int64{}}
-	if t.Search == nil {
-		t.Progress.counters.Store(t.counters)
-	}
-}
-
-func (t *Task) newCounter(name string) *atomic.Int64 {
-	switch {
-	case len(name) > maxCounterBytes:
-		t.AbortOn(t.Blame(fmt.Errorf("a counter's name has %d bytes, at most %d are kept: %.40q", len(name), maxCounterBytes, name), nil))
-	case len(t.counters.byName) == maxCounters:
-		t.AbortOn(t.Blame(fmt.Errorf("more than %d counters, the last is %q: count by key with an operator such as Count instead", maxCounters, name), nil))
-	}
-	counter := new(atomic.Int64)
-	t.counters.mu.Lock()
-	defer t.counters.mu.Unlock()
-	t.counters.byName[strings.Clone(name)] = counter // name may be a view
-	return counter
 }
 
 // Counters returns the user's counters; nil if there are none.

@@ -5,10 +5,10 @@ import "testing"
 // TestCountersWhileCounting reads the counters from another goroutine, as an executor's reports do.
 func TestCountersWhileCounting(t *testing.T) {
 	const each = 10_000
-	task := &Task{Progress: new(Progress)}
+	task, op := &Task{Progress: new(Progress)}, new(Operator)
 	go func() {
 		for i := range 2 * each {
-			task.Count([]string{"first", "second"}[i/each], 1)
+			task.Count(op, []string{"first", "second"}[i/each], 1)
 		}
 	}()
 	for task.Progress.Counters()["second"] < each {
@@ -19,9 +19,9 @@ func TestCountersWhileCounting(t *testing.T) {
 }
 
 func BenchmarkCount(b *testing.B) {
-	task := &Task{Progress: new(Progress)}
-	task.Count("comments", 1)
+	task, op := &Task{Progress: new(Progress)}, new(Operator)
+	task.Count(op, "comments", 1)
 	for b.Loop() {
-		task.Count("lines", 1)
+		task.Count(op, "lines", 1)
 	}
 }

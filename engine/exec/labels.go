@@ -39,15 +39,11 @@ func (t *Task) unlabel() {
 }
 
 // Logger returns Log with the name of an operator. It makes that only once, because user code may ask for it at each
-// record.
+// record. Any goroutine may call it.
 func (t *Task) Logger(op *Operator) *slog.Logger {
-	log := t.loggers[op.ID]
-	if log == nil {
-		if t.loggers == nil {
-			t.loggers = map[int]*slog.Logger{}
-		}
-		log = t.Log.With("operator", op.String())
-		t.loggers[op.ID] = log
+	log, ok := t.loggers.Load(op)
+	if !ok {
+		log, _ = t.loggers.LoadOrStore(op, t.Log.With("operator", op.String()))
 	}
-	return log
+	return log.(*slog.Logger)
 }

@@ -92,6 +92,7 @@ func (p Program) Run(t *Task, stage *plan.Stage, ports map[int]Port, srcs ...Sou
 		}
 		t.unlabel()
 		t.end()
+		t.failedElsewhere.Store(nil) // it has been reported
 	}()
 	l := newLinker(p, t, stage, ports)
 	root, out := p[stage.Root], l.consumersOfRoot()

@@ -59,6 +59,7 @@ func (t *Task) MaybeYield() {
 //go:noinline
 func (t *Task) yield() {
 	t.PublishTicks()
+	t.AbortOn(t.failureElsewhere())
 	t.AbortOn(t.Coroutine.Yield())
 }
 

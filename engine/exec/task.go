@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
@@ -68,6 +69,8 @@ type Task struct {
 	Transfers []plan.Transfer
 	// SideInput opens the partitions lo to hi-1 of a side input of the stage, one after another. The caller closes it.
 	SideInput func(exchange, lo, hi int) (Source, error)
+	// SideInputFor returns SideInput for another coroutine: see Guests.
+	SideInputFor func(*coro.Coroutine) func(exchange, lo, hi int) (Source, error)
 	// Writers identifies the attempts whose blocks of an exchange the task reads.
 	Writers func(exchange int) string
 	// Shared holds what all attempts at the stage share within the process, such as lookup tables and the permits of calls.
@@ -134,8 +137,11 @@ type Task struct {
 	failure error   // of the last call of Run or Guard
 	run             // the state of the run in progress
 
-	counters               *counters            // nil until the first Count
-	loggers                map[int]*slog.Logger // by node: see Logger
+	// Any goroutine of the job's functions may use these.
+	counters        counters
+	loggers         sync.Map // of *slog.Logger, by *Operator
+	failedElsewhere atomic.Pointer[error]
+
 	metrics                plan.Metrics
 	frequent               []plan.Frequent
 	folded                 []*plan.Folded

@@ -226,7 +226,7 @@ func (r *run) openPartitions(exchanges []int, span plan.Run) (srcs []exec.Source
 	}
 	for i, exchange := range exchanges {
 		producers := plan.Striped(&r.spec.Task, i, r.spec.Producers[exchange])
-		srcs = append(srcs, r.read(exchange, producers, span.Lo, span.Hi))
+		srcs = append(srcs, r.read(r.coroutine, exchange, producers, span.Lo, span.Hi))
 	}
 	return srcs, nil
 }
@@ -237,22 +237,24 @@ func (r *run) spansRuns() bool {
 }
 
 // read opens the partitions lo to hi-1 that some producers have written to an exchange.
-func (r *run) read(exchange int, producers []shuffle.Producer, lo, hi int) *blockSource {
+func (r *run) read(c *coro.Coroutine, exchange int, producers []shuffle.Producer, lo, hi int) *blockSource {
 	op, written := r.job.Program[exchange], exchange
 	if op.Loop != nil && r.orders.Round > 0 {
 		written = op.Loop.Next
 	}
-	reader := r.job.Shuffle.NewReader(r.coroutine, producers, written, op.Moved, lo, hi)
+	reader := r.job.Shuffle.NewReader(c, producers, written, op.Moved, lo, hi)
 	r.task.Share.Must(shuffle.ReadBytes)
 	return &blockSource{Reader: reader, share: r.task.Share, partition: lo}
 }
 
-// side opens some partitions of an exchange that every task of the stage reads in full.
-func (r *run) side(exchange, lo, hi int) (exec.Source, error) {
-	if !slices.Contains(r.stage.Sides, exchange) {
-		return nil, fmt.Errorf("%v is not a side input of stage %d", r.job.Program[exchange], r.stage.ID)
+// sideInputFor returns how a coroutine opens some partitions of an exchange that every task of the stage reads in full.
+func (r *run) sideInputFor(c *coro.Coroutine) func(exchange, lo, hi int) (exec.Source, error) {
+	return func(exchange, lo, hi int) (exec.Source, error) {
+		if !slices.Contains(r.stage.Sides, exchange) {
+			return nil, fmt.Errorf("%v is not a side input of stage %d", r.job.Program[exchange], r.stage.ID)
+		}
+		return r.read(c, exchange, r.spec.Producers[exchange], lo, hi), nil
 	}
-	return r.read(exchange, r.spec.Producers[exchange], lo, hi), nil
 }
 
 // runStage runs the stage over the sources of one split or partition. The output parts get the number of that partition.

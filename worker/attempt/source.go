@@ -75,7 +75,7 @@ func (r *run) newRunsSource(exchange int, runs []plan.Run) *runsSource {
 func (s *runsSource) open() {
 	r, next := s.run, s.left[0]
 	s.left, r.task.Ordinal, r.task.Origin, r.task.OrdinalEnd = s.left[1:], next.Lo, next.Lo, next.Hi
-	s.blockSource = r.read(s.exchange, r.spec.Producers[s.exchange], next.Lo, next.Hi)
+	s.blockSource = r.read(r.coroutine, s.exchange, r.spec.Producers[s.exchange], next.Lo, next.Hi)
 }
 
 func (s *runsSource) NextRun() (bool, error) {

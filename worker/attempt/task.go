@@ -51,7 +51,8 @@ func (r *run) newTask(search *exec.Failures) *exec.Task {
 		Writers:       r.writers,
 		WriterStage:   func(exchange int) int { return plan.WriterStage(j.Stages, stage, exchange) },
 		KeptPartition: func(exchange int) int { return plan.KeptPartition(j.Stages, stage, exchange, r.task.Ordinal) },
-		SideInput:     r.side,
+		SideInput:     r.sideInputFor(r.coroutine),
+		SideInputFor:  r.sideInputFor,
 		Shared:        &r.shared.state,
 		Sides:         &j.sides,
 	}

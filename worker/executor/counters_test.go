@@ -20,7 +20,7 @@ func TestCountingIsNoProgress(t *testing.T) {
 	x := &executor{out: newOutbox(), job: &job{attempts: &attempt.Job{}, running: map[string]*running{"a": r}}}
 	task := &exec.Task{Progress: &r.Progress}
 	for total := int64(1); total <= 2; total++ {
-		task.Count("spins", 1)
+		task.Count(new(exec.Operator), "spins", 1)
 		x.report(time.Now())
 		sent := x.out.queue.Take()
 		if len(sent) != 1 {

@@ -4,12 +4,10 @@
 package lookup
 
 import (
-	"unsafe"
+	"sync"
+	"sync/atomic"
 
 	"fletch/engine/exec"
-	"fletch/internal/base/data/batch"
-	"fletch/internal/base/data/clone"
-	"fletch/internal/base/data/layout"
 )
 
 // Operator describes a table.
@@ -18,84 +16,78 @@ type Operator struct {
 	Pairs    *exec.Type // of these, a KV
 }
 
-// Reader finds keys in a table, for one task.
+// Reader gives a function a table, which it opens at the first use. It is safe for concurrent use.
 type Reader struct {
-	// Key is where the caller stores the key for Find.
-	Key unsafe.Pointer
+	Operator *Operator
 
-	table   *table
-	keyer   batch.RowKeyer
-	encoded []byte
-	values  layout.Values // of the table's records
-
-	// These are set if values have to be copied.
-	clone     clone.Func
-	valueType *layout.Layout
-	copied    unsafe.Pointer
+	table  atomic.Pointer[Table]
+	task   *exec.Task
+	guests *exec.Guests
+	sizes  *sizes
 }
 
-// opened has the sizes of the tables that a run has opened, by exchange.
-type opened struct{ bytes map[int]int64 }
+// NewReaders returns the readers of the tables that the function of a node may read.
+func NewReaders(t *exec.Task, node int, tables []*Operator) []Reader {
+	if len(tables) == 0 {
+		return nil
+	}
+	readers := make([]Reader, len(tables))
+	guests := exec.NewGuests(t, node)
+	for i, o := range tables {
+		readers[i] = Reader{Operator: o, task: t, guests: guests, sizes: exec.StateOf[sizes](t.RunState())}
+	}
+	return readers
+}
 
-// Open returns a reader, and first builds the table unless the process has it. It unwinds the run if that fails.
-func (o *Operator) Open(t *exec.Task) *Reader {
-	caller := t.Node()
+// Table returns the table, and first builds it unless the process has it. If that fails, so does the run. The task's own
+// goroutine is then unwound, and any other gets nil.
+func (r *Reader) Table() *Table {
+	if table := r.table.Load(); table != nil {
+		return table
+	}
+	return r.firstTable()
+}
+
+func (r *Reader) firstTable() *Table {
+	if exec.OnCoroutine() {
+		r.open(r.task)
+	} else {
+		r.guests.Run(r.open)
+	}
+	return r.table.Load()
+}
+
+func (r *Reader) open(t *exec.Task) {
+	if r.table.Load() != nil { // an earlier guest has opened it
+		return
+	}
+	o, caller := r.Operator, t.Node()
 	row := t.EnterMany(o.Exchange) // the current record is not to blame for the table
 	source := t.SwapSource(nil)
-	shared := exec.SharedSide(t, o.Exchange, func(take func(int64)) (*table, error) { return o.build(t, take) })
-	o.count(t, shared)
+	table := exec.SharedSide(t, o.Exchange, func(take func(int64)) (*Table, error) { return o.build(t, take) })
+	t.AbortOn(checkSize(t, r.sizes.add(o.Exchange, table.bytes)))
 	t.SwapSource(source)
 	t.Enter(caller)
 	t.SetRow(row)
-
-	key, value := o.Pairs.Type.Field(0), o.Pairs.Type.Field(1)
-	r := &Reader{
-		Key:    layout.Of(key.Type).Make(1).First,
-		table:  shared,
-		keyer:  o.newKeyer(t),
-		values: o.Pairs.Values(shared.records.First).Field(value.Offset),
-		clone:  clone.Of(value.Type),
-	}
-	if r.clone != nil {
-		r.valueType = layout.Of(value.Type)
-		r.copied = r.valueType.Make(1).First
-	}
-	return r
+	r.table.Store(table)
 }
 
-// count unwinds the run if its tables, including this one, are too large together.
-func (o *Operator) count(t *exec.Task, table *table) {
-	all := exec.StateOf[opened](t.RunState())
-	if all.bytes == nil {
-		all.bytes = map[int]int64{}
+// sizes are those of the tables that a run has opened.
+type sizes struct {
+	mu         sync.Mutex
+	byExchange map[int]int64
+}
+
+// add returns the size of all tables.
+func (s *sizes) add(exchange int, bytes int64) (total int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.byExchange == nil {
+		s.byExchange = map[int]int64{}
 	}
-	all.bytes[o.Exchange] = table.bytes
-	total := int64(0)
-	for _, bytes := range all.bytes {
+	s.byExchange[exchange] = bytes
+	for _, bytes := range s.byExchange {
 		total += bytes
 	}
-	t.AbortOn(checkSize(t, total))
-}
-
-func (o *Operator) newKeyer(t *exec.Task) batch.RowKeyer {
-	keyer, err := batch.RowKeyerOf(o.Pairs.Type.Field(0).Type)
-	t.AbortOn(err) // cannot fail: jobs with types that have no columns do not run
-	return keyer
-}
-
-// Find returns the address of the value of Key, or nil. The caller copies the value before the next call, and then
-// owns what it points to.
-func (r *Reader) Find() unsafe.Pointer {
-	r.encoded = r.keyer.Append(r.encoded[:0], r.Key)
-	number, ok := r.table.index[string(r.encoded)]
-	if !ok {
-		return nil
-	}
-	value := r.values.At(number)
-	if r.clone == nil {
-		return value
-	}
-	r.valueType.Copy(r.copied, value)
-	r.clone(r.copied)
-	return r.copied
+	return total
 }

@@ -3,24 +3,89 @@ package lookup
 import (
 	"fmt"
 	"reflect"
+	"sync"
+	"unsafe"
 
 	"fletch/engine/exec"
+	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/clone"
+	"fletch/internal/base/data/layout"
+	"fletch/internal/base/data/zerocopy"
 	"fletch/internal/base/text/units"
 )
 
-// table is a side input with an index. It does not change once it is built.
-type table struct {
-	records exec.Records
-	index   map[string]int // the number of the record, by its encoded key
-	bytes   int64
+// Table is a side input with an index. It does not change once it is built, so it is safe for concurrent use.
+type Table struct {
+	// IsPlain is set if keys need not be encoded, and values need not be copied. FindPlain then replaces a Search.
+	IsPlain bool
+
+	index    index
+	values   layout.Values // of the records
+	keyer    batch.RowKeyer
+	clone    clone.Func // nil if values need no copy
+	searches sync.Pool
+	bytes    int64
 }
 
-// indexBytes is the memory of a slot of the index, if the map is half full.
-const indexBytes = 56
+// FindPlain returns the address of the value of a key, or nil.
+func (x *Table) FindPlain(key unsafe.Pointer) unsafe.Pointer { return x.find(x.index.keys.plain(key)) }
+
+func (x *Table) find(key string) unsafe.Pointer {
+	if number, ok := x.index.find(key); ok {
+		return x.values.At(number)
+	}
+	return nil
+}
+
+// Search has the buffers with which one goroutine finds a key. They are on the heap, because the codecs of keys and
+// values would make variables escape.
+type Search struct {
+	// Key is where the caller stores the key for Find.
+	Key unsafe.Pointer
+
+	table     *Table
+	encoded   []byte
+	valueType *layout.Layout
+	copied    unsafe.Pointer
+}
+
+// NewSearch returns a search, which the caller closes.
+func (x *Table) NewSearch() *Search { return x.searches.Get().(*Search) }
+
+// Find returns the address of the value of Key, or nil. The caller copies the value before Close, and then owns what
+// it points to.
+func (s *Search) Find() unsafe.Pointer {
+	x := s.table
+	var value unsafe.Pointer
+	if x.index.keys.arePlain() {
+		value = x.FindPlain(s.Key)
+	} else {
+		s.encoded = x.keyer.Append(s.encoded[:0], s.Key)
+		value = x.find(zerocopy.String(s.encoded))
+	}
+	if value == nil || x.clone == nil {
+		return value
+	}
+	s.valueType.Copy(s.copied, value)
+	x.clone(s.copied)
+	return s.copied
+}
+
+// Close keeps the buffers for another search.
+func (s *Search) Close() { s.table.searches.Put(s) }
 
 // build reads a table, and calls takeShared with its memory.
-func (o *Operator) build(t *exec.Task, takeShared func(bytes int64)) (*table, error) {
-	x := new(table)
+func (o *Operator) build(t *exec.Task, takeShared func(bytes int64)) (*Table, error) {
+	key, value := o.Pairs.Type.Field(0), o.Pairs.Type.Field(1)
+	keyer, err := batch.RowKeyerOf(key.Type)
+	if err != nil {
+		return nil, err
+	}
+	x := &Table{keyer: keyer, clone: clone.Of(value.Type)}
+	keyType, valueType := layout.Of(key.Type), layout.Of(value.Type)
+	x.searches.New = func() any {
+		return &Search{Key: keyType.Make(1).First, table: x, valueType: valueType, copied: valueType.Make(1).First}
+	}
 	take := func(bytes int64) error {
 		t.Advance()
 		x.bytes += bytes
@@ -30,43 +95,38 @@ func (o *Operator) build(t *exec.Task, takeShared func(bytes int64)) (*table, er
 		takeShared(bytes)
 		return nil
 	}
-	var err error
-	if x.records, err = exec.ReadWhole(t, o.Exchange, o.Pairs, take); err != nil {
-		return nil, err
-	}
-	if err := take(indexBytes * int64(x.records.Len)); err != nil {
-		return nil, err
-	}
-	keyBytes, err := o.addKeys(t, x)
+	records, err := exec.ReadWhole(t, o.Exchange, o.Pairs, take)
 	if err != nil {
 		return nil, err
 	}
-	return x, take(keyBytes)
+	if err := take(indexBytes * int64(records.Len)); err != nil {
+		return nil, err
+	}
+	pairs := o.Pairs.Values(records.First)
+	x.values = pairs.Field(value.Offset)
+	x.index = newIndex(newKeys(pairs, key.Type, keyer.Exact()), records.Len)
+	x.IsPlain = x.index.keys.arePlain() && x.clone == nil
+	if err := o.addKeys(t, x, pairs, records.Len); err != nil {
+		return nil, err
+	}
+	return x, take(x.index.keys.bytes())
 }
 
-// addKeys fills the index, and returns the size of its keys.
-func (o *Operator) addKeys(t *exec.Task, x *table) (bytes int64, _ error) {
-	keyer, pairs := o.newKeyer(t), o.Pairs.Values(x.records.First)
+// addKeys fills the index.
+func (o *Operator) addKeys(t *exec.Task, x *Table, pairs layout.Values, n int) error {
 	field := func(record, index int) any {
 		return reflect.NewAt(o.Pairs.Type, pairs.At(record)).Elem().Field(index).Interface()
 	}
-	x.index = make(map[string]int, x.records.Len)
-	var encoded []byte
-	for i := range x.records.Len {
+	for i := range n {
 		t.Advance()
-		encoded = keyer.Append(encoded[:0], pairs.At(i))
-		first, isKnown := x.index[string(encoded)]
-		switch {
-		case !isKnown:
-			x.index[string(encoded)] = i
-			bytes += int64(len(encoded))
-		case !isSame(field(first, 1), field(i, 1)):
-			return 0, t.Blame(fmt.Errorf("the key %s has two values, %s and %s: "+
+		x.index.keys.encode(&x.keyer, i)
+		if first := x.index.add(i); first != i && !isSame(field(first, 1), field(i, 1)) {
+			return t.Blame(fmt.Errorf("the key %s has two values, %s and %s: "+
 				"choose one for each key first, as with DistinctBy or Reduce, or collect them with agg.List",
 				exec.Excerpt(field(i, 0)), exec.Excerpt(field(first, 1)), exec.Excerpt(field(i, 1))), nil)
 		}
 	}
-	return bytes, nil
+	return nil
 }
 
 // isSame reports whether it does not matter which of two values the table has. NaN is not even deeply equal to itself.
@@ -81,7 +141,7 @@ func checkSize(t *exec.Task, bytes int64) error {
 		return nil
 	}
 	return t.Blame(fmt.Errorf("the lookups of a task need more than %s, an eighth of its process's memory "+
-		"(a record takes about 100 bytes besides its text): "+
+		"(a record takes about 50 bytes besides its text): "+
 		"join the datasets instead (JoinOn, LeftJoinOn), which works for any size, or raise --memory",
 		units.Memory(most)), nil)
 }
