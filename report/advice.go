@@ -11,7 +11,7 @@ package report
 //   - key, skew, file: one task had a frequent key, much more input, or an unsplittable file.
 //   - task, worker: a task or a worker was slow.
 //   - tasks, memory: the job had too few tasks for the cores, or too little memory.
-//   - functions: a stage spent most of its time in the job's own functions, which a profile would explain.
+//   - functions: a stage was slow for its input. The text names the operators that took the time.
 //   - fold: an aggregate could replace a GroupByKey.
 //   - join: an inner join made many rows that the next joins dropped.
 //   - parts: a small output has many files.

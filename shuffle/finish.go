@@ -1,7 +1,5 @@
 package shuffle
 
-import "time"
-
 // finish packs what the buffers hold and moves all frames to their final place.
 func (w *Writer) finish() (*output, error) {
 	for _, p := range w.ports {
@@ -18,7 +16,7 @@ func (w *Writer) finish() (*output, error) {
 	if err := w.place(chunks); err != nil {
 		return nil, err
 	}
-	start := time.Now()
+	start := w.c.Clock()
 	if err := w.do(func() error { return w.file.commit(chunks) }); err != nil {
 		return nil, err
 	}

@@ -238,7 +238,7 @@ func (w *Writer) spill() error {
 	}
 	w.list(int64(len(chunks)) * extentListBytes)
 	w.spilled = true
-	start := time.Now()
+	start := w.c.Clock()
 	if err := w.do(func() error { return w.file.append(chunks) }); err != nil {
 		return fmt.Errorf("spill shuffle output: %w", err)
 	}
@@ -272,9 +272,9 @@ func (w *Writer) segment() (chunks [][]byte, end int64) {
 }
 
 // wrote counts what has gone to a file in the Store's directory since start.
-func (w *Writer) wrote(start time.Time) {
+func (w *Writer) wrote(start time.Duration) {
 	w.metrics.Spills++
-	w.metrics.SpillWaitNanos += time.Since(start).Nanoseconds()
+	w.metrics.SpillWaitNanos += (w.c.Clock() - start).Nanoseconds()
 	w.metrics.SpilledBytes = w.file.size
 }
 

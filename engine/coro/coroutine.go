@@ -42,8 +42,9 @@ type Coroutine struct {
 	entry     func(*Coroutine) error
 	flag      atomic.Bool
 	cause     atomic.Pointer[error] // set once, by Cancel
-	done      chan struct{}         // closed when state becomes done
-	err       error                 // of the entry function; read it only after done is closed
+	clock     clock
+	done      chan struct{} // closed when state becomes done
+	err       error         // of the entry function; read it only after done is closed
 
 	// Guarded by the scheduler's lock.
 	state state
@@ -57,6 +58,8 @@ type Coroutine struct {
 	yield  func(struct{}) bool
 	want   state // ready, awaiting or joining: why the coroutine releases its runner
 	forced bool  // it is unwound by force when it next releases its runner
+
+	awaitsOthers bool // only its function uses this: see AwaitOthers
 }
 
 // Spawn creates a coroutine and makes it ready. It may be called from any goroutine, at any time. If the context of Run has ended, the
@@ -71,6 +74,7 @@ func (s *Scheduler) Spawn(spec Spec, entry func(*Coroutine) error) *Coroutine {
 		return c
 	}
 	c.queue = s.mu.queue.join(spec.Job, spec.Stage)
+	c.clock.readyAt = s.now()
 	c.index = len(s.mu.live)
 	s.mu.live = append(s.mu.live, c)
 	s.mu.queue.push(c, false)
@@ -130,6 +134,7 @@ func (c *Coroutine) wakeLocked() {
 	case awaiting, joining:
 		c.state = ready
 		s := c.scheduler
+		c.clock.readyAt = s.now()
 		s.mu.queue.push(c, true)
 		s.mu.work.Signal()
 		s.lingerLocked()

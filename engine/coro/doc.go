@@ -41,6 +41,11 @@
 // whether its quantum expires, and which of a queue's coroutines was ready first. The order then depends on the seed alone, as long as only
 // coroutines spawn, cancel and complete.
 //
+// # Time
+//
+// A coroutine that yields or waits may be resumed much later, because others use the runners. So code that measures itself reads
+// Coroutine.Clock, which leaves that time out.
+//
 // # Invariants
 //
 //  1. Only the runner that resumed a coroutine changes its state from running, and only after control has come back. So a future that

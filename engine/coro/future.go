@@ -49,12 +49,14 @@ func (f *Future[T]) call(fn func() (T, error)) {
 func Go[T any](c *Coroutine, fn func() (T, error)) *Future[T] {
 	f := new(Future[T])
 	made := &call{name: c.name, labels: c.labels}
+	f.gate.call = made
 	made.run = func(refused error) {
 		if refused != nil {
 			var none T
 			f.Complete(none, refused)
 			return
 		}
+		made.run = nil // the future outlasts what fn refers to
 		f.call(func() (T, error) {
 			defer made.returned.Store(true)
 			return fn()
@@ -77,7 +79,7 @@ func Await[T any](c *Coroutine, f *Future[T]) (T, error) {
 // Join is Await that ignores Cancel.
 func Join[T any](c *Coroutine, f *Future[T]) (T, error) {
 	for !f.gate.enter(c) {
-		c.suspend(joining)
+		c.park(joining, &f.gate)
 	}
 	return f.value, f.err
 }
@@ -91,6 +93,7 @@ func Do(c *Coroutine, fn func() error) error {
 // gate opens once. Coroutines wait for that.
 type gate struct {
 	open atomic.Bool
+	call *call // that opens it, or nil
 	mu   struct {
 		sync.Mutex
 		waiting []*Coroutine // to be woken; it does no harm if one no longer waits
@@ -118,7 +121,7 @@ func (c *Coroutine) await(g *gate) error {
 		want = ready
 	}
 	for !g.enter(c) {
-		c.suspend(want)
+		c.park(want, g)
 		if cause := c.cancelled(); cause != nil && !g.open.Load() {
 			return cause
 		}

@@ -15,6 +15,8 @@ type call struct {
 	waited bool            // submit has returned; guarded by the scheduler's lock
 	// returned is set before the result is delivered. From then on the call is not stuck, even if its thread is descheduled for the whole grace period.
 	returned atomic.Bool
+	// When its goroutine was created, and when that began to run. Both are zero with a seed.
+	launched, started int64
 }
 
 // callQueue holds the calls that have not returned. Each runs on a new goroutine, so a call that ends its goroutine does no harm to others.
@@ -50,7 +52,9 @@ func (s *Scheduler) launchLocked() {
 		c := calls.waiting.pop(nil)
 		calls.running[c] = struct{}{}
 		waited := c.waited
+		c.launched = s.now()
 		s.wg.Go(func() {
+			c.started = s.now()
 			if waited {
 				pprof.SetGoroutineLabels(c.labels)
 			}

@@ -11,8 +11,8 @@ type report struct {
 	running time.Duration
 }
 
-// monitor raises the flags of coroutines whose quantum is spent, and replaces the runners of coroutines that don't yield. It sleeps while
-// no runner is busy.
+// monitor raises the flags of coroutines whose quantum is spent, and replaces the runners of coroutines that don't yield. It also
+// takes samples of their time. It sleeps while no coroutine runs.
 func (s *Scheduler) monitor() {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -38,9 +38,10 @@ func (s *Scheduler) checkRunners() (sleep time.Duration, reports []report) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	busy := func(r *runner) bool { return r.current != nil }
-	for !slices.ContainsFunc(s.mu.runners, busy) && s.mu.phase != ended {
+	for !slices.ContainsFunc(s.mu.runners, busy) && len(s.mu.replaced) == 0 && s.mu.phase != ended {
 		s.mu.asleep = true
 		s.mu.awake.Wait()
+		s.mu.sampledAt = s.now()
 	}
 	blockedAfter := s.config.BlockedAfter
 	if s.mu.phase >= draining {
@@ -49,6 +50,7 @@ func (s *Scheduler) checkRunners() (sleep time.Duration, reports []report) {
 	quantum := min(s.config.Quantum, blockedAfter)
 	sleep = quantum
 	now := s.now()
+	s.sampleLocked(now)
 	for i, r := range s.mu.runners {
 		if r.current == nil {
 			continue
@@ -73,6 +75,7 @@ func (s *Scheduler) checkRunners() (sleep time.Duration, reports []report) {
 func (s *Scheduler) replaceLocked(blocked *runner, now int64) *runner {
 	blocked.chargeLocked(now)
 	blocked.surplus = true
+	s.mu.replaced = append(s.mu.replaced, blocked)
 	r := &runner{scheduler: s}
 	s.wg.Go(r.run)
 	return r

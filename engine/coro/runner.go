@@ -1,5 +1,7 @@
 package coro
 
+import "slices"
+
 // runner is a goroutine with a permit: it resumes one coroutine at a time.
 type runner struct {
 	scheduler *Scheduler
@@ -92,6 +94,7 @@ func (r *runner) settleLocked(now int64) {
 	// A coroutine that yields again after it was cancelled ignores that. It must not keep the others of its job waiting.
 	goesOn := c.want != ready || c.woken || r.raised && c.cancelled() == nil
 	c.state, c.woken = ready, false
+	c.clock.readyAt = now
 	s.mu.queue.push(c, goesOn)
 	if r.surplus {
 		s.mu.work.Signal() // this runner does not take the coroutine at once, so wake another one
@@ -100,7 +103,8 @@ func (r *runner) settleLocked(now int64) {
 }
 
 func (r *runner) chargeLocked(now int64) {
-	if r.surplus {
+	if s := r.scheduler; r.surplus {
+		s.mu.replaced = slices.DeleteFunc(s.mu.replaced, func(other *runner) bool { return other == r })
 		return
 	}
 	if r.scheduler.mu.random == nil {
@@ -111,6 +115,7 @@ func (r *runner) chargeLocked(now int64) {
 
 func (r *runner) startLocked(c *Coroutine, now int64) {
 	c.turns++
+	c.clock.paused.Add(now - c.clock.readyAt)
 	s := r.scheduler
 	c.state = running
 	c.forced = s.mu.phase >= closing

@@ -38,6 +38,9 @@ type Scheduler struct {
 		// runners hold the permits. A runner that was replaced is not among them. Idle ones wait for work.
 		runners []*runner
 		work    sync.Cond
+		// replaced are the runners without a permit whose coroutines still run.
+		replaced  []*runner
+		sampledAt int64 // see sampleLocked
 		// asleep says that the monitor waits for awake, because no runner is busy.
 		asleep bool
 		awake  sync.Cond

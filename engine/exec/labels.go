@@ -3,21 +3,50 @@ package exec
 import (
 	"context"
 	"log/slog"
+	"maps"
 	"runtime/pprof"
+	"slices"
+	"time"
+
+	"fletch/internal/base/plan"
 )
 
-// label attributes the next samples of a profile to the operator of a node.
+// label attributes the task's time from now on to the operator of a node, as well as the samples of a profile. It is
+// called for each vector, so it reads no clock.
 func (t *Task) label(node int) {
-	if !t.Profile {
-		return
+	if t.Coroutine.HasSamples() {
+		t.takeSamples()
 	}
+	t.labelledNode = node
+	if t.Profile {
+		t.labelProfile(node)
+	}
+}
+
+func (t *Task) takeSamples() {
+	if t.nanosByNode == nil {
+		t.nanosByNode = map[int]int64{}
+	}
+	t.nanosByNode[t.labelledNode] += t.Coroutine.TakeSamples().Nanoseconds()
+}
+
+// OperatorTimes returns an estimate of how long each operator has taken in the task's runs, in the order of the nodes.
+func (t *Task) OperatorTimes() (times []plan.OperatorTime) {
+	for _, node := range slices.Sorted(maps.Keys(t.nanosByNode)) {
+		if nanos := t.nanosByNode[node]; nanos >= time.Millisecond.Nanoseconds() { // less would only fill the masters' log
+			times = append(times, plan.OperatorTime{Node: node, Nanos: nanos})
+		}
+	}
+	return times
+}
+
+func (t *Task) labelProfile(node int) {
 	if t.labels[node] == nil {
 		if t.labels == nil {
 			t.labels = map[int]context.Context{}
 		}
 		t.labels[node] = pprof.WithLabels(t.Context, pprof.Labels("operator", t.program[node].String())) //nolint:fatcontext // each is made once, from the task's
 	}
-	t.profiled = node
 	pprof.SetGoroutineLabels(t.labels[node])
 }
 
@@ -33,6 +62,7 @@ func (t *Task) labelled(from, node int, consume func(Vector) bool) func(Vector) 
 
 // unlabel follows a run.
 func (t *Task) unlabel() {
+	t.takeSamples()
 	if t.Profile {
 		pprof.SetGoroutineLabels(t.Context)
 	}

@@ -56,7 +56,7 @@ func (l *linker) consumersOf(node int) Stream {
 	var all []Stream
 	for _, id := range l.users[node] {
 		out := l.consumer(id)
-		if l.task.Profile && out.Consume != nil {
+		if out.Consume != nil {
 			out.Consume = l.task.labelled(node, id, out.Consume)
 		}
 		all = append(all, out)

@@ -85,6 +85,7 @@ func (p Program) Run(t *Task, stage *plan.Stage, ports map[int]Port, srcs ...Sou
 	ended := false
 	t.program = p
 	t.run = run{stage: stage, root: stage.Root, op: stage.Root, source: srcs[0], row: -1, anyOrder: !p.showsOrder(stage)}
+	t.labelledNode = stage.Root // which has opened the sources
 	t.anyOrder = t.anyOrder && !t.sumsForks()
 	defer func() {
 		if e := t.recovered(recover(), ended); e != nil {

@@ -49,7 +49,7 @@ func SharedSide[T any](t *Task, exchange int, build func(take func(bytes int64))
 			return buildSide(t, id, x, build)
 		}
 		t.Progress.Waits.Store(true)
-		table, err := coro.Await(t.Coroutine, &x.built)
+		table, err := coro.AwaitOthers(t.Coroutine, &x.built)
 		t.Progress.Waits.Store(false)
 		t.AbortOn(err)
 		if table != nil {

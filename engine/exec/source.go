@@ -3,7 +3,6 @@ package exec
 import (
 	"errors"
 	"io"
-	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -68,9 +67,9 @@ func (in *input) Next() (arrow.Record, error) {
 	if in.distant = false; distant && t.Share.StepAside() {
 		t.SteppedAside()
 	}
-	began := time.Now()
+	began := t.Coroutine.Clock()
 	rec, err := in.Source.Next()
-	t.metrics.ReadNanos += time.Since(began).Nanoseconds()
+	t.metrics.ReadNanos += (t.Coroutine.Clock() - began).Nanoseconds()
 	t.LastBatchRows = 0
 	if rec != nil {
 		t.LastBatchRows = int(rec.NumRows())

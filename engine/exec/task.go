@@ -143,6 +143,7 @@ type Task struct {
 	failedElsewhere atomic.Pointer[error]
 
 	metrics                plan.Metrics
+	nanosByNode            map[int]int64 // see OperatorTimes
 	frequent               []plan.Frequent
 	folded                 []*plan.Folded
 	ticks                  int64              // finished so far
@@ -159,27 +160,27 @@ type Task struct {
 
 // run is the state of one run of a stage. Program.Run begins and ends it.
 type run struct {
-	stage      *plan.Stage             // nil in Guard
-	labels     map[int]context.Context // of the nodes, for profiles
-	profiled   int                     // the node whose label is set
-	root       int                     // the node that records come from
-	op         int                     // the node whose code is running
-	inputs     map[int]Ownership       // how each node gets its records
-	singly     bool                    // functions get no record before the results of the last one were taken
-	anyOrder   bool                    // no result depends on the order in which records leave the root
-	source     Source                  // that the current record came from
-	row        int                     // of the current record, in the last batch of source; negative if there is no current record
-	record     func() any              // returns the current record; nil if the root does not pass on what it reads
-	key        func() any              // returns the current key of a function of many records; nil if there is none
-	inGroup    bool                    // the root's function has a group that may be quarantined
-	emitting   int                     // functions that are passing on a vector while they run: see emitted
-	aborted    error                   // the error that unwinds the run
-	atEnd      []func()                // release what the run holds, however it ends
-	combiners  []Combiner              // of the run, for Task.EmptyLargest
-	feeds      []*Feed                 // of the run
-	holders    []holder                // see onDropViews
-	savepoints []savepoint             // of consumers, for Search
-	state      State                   // see RunState
+	stage        *plan.Stage             // nil in Guard
+	labels       map[int]context.Context // of the nodes, for profiles
+	labelledNode int                     // see label
+	root         int                     // the node that records come from
+	op           int                     // the node whose code is running
+	inputs       map[int]Ownership       // how each node gets its records
+	singly       bool                    // functions get no record before the results of the last one were taken
+	anyOrder     bool                    // no result depends on the order in which records leave the root
+	source       Source                  // that the current record came from
+	row          int                     // of the current record, in the last batch of source; negative if there is no current record
+	record       func() any              // returns the current record; nil if the root does not pass on what it reads
+	key          func() any              // returns the current key of a function of many records; nil if there is none
+	inGroup      bool                    // the root's function has a group that may be quarantined
+	emitting     int                     // functions that are passing on a vector while they run: see emitted
+	aborted      error                   // the error that unwinds the run
+	atEnd        []func()                // release what the run holds, however it ends
+	combiners    []Combiner              // of the run, for Task.EmptyLargest
+	feeds        []*Feed                 // of the run
+	holders      []holder                // see onDropViews
+	savepoints   []savepoint             // of consumers, for Search
+	state        State                   // see RunState
 }
 
 // end releases what a run holds.

@@ -104,12 +104,12 @@ type holder struct {
 
 // dropViews calls these functions. The caller restores the current operator and row.
 func (t *Task) dropViews() {
-	profiled := t.profiled
+	labelled := t.labelledNode
 	for _, h := range t.holders {
 		t.EnterMany(h.node)
 		t.label(h.node)
 		h.drop()
-		t.label(profiled)
+		t.label(labelled)
 	}
 }
 

@@ -116,6 +116,8 @@ type attempt struct {
 	found  findings
 	result plan.Result
 	err    error // of the last run
+	// pausedBefore is how long the coroutine had been paused at the time since.
+	pausedBefore time.Duration
 	// recomputes is set once the pieces of earlier runs have turned out not to fit what the task computes.
 	recomputes bool
 }
@@ -228,6 +230,7 @@ func (a *attempt) runOnce(r *run) {
 	a.spec.Progress.FileBytes.Store(0)
 	a.result, a.err = r.execute()
 	a.since = time.Now()
+	a.pausedBefore = a.coroutine.Paused()
 	ended = true
 }
 

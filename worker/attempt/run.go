@@ -37,8 +37,10 @@ type run struct {
 	blocks  *shuffle.Writer   // nil if the stage writes no blocks
 	parts   []sinkPart        // all that were created
 	routers []router          // among the ports
-	waited  time.Duration     // for memory and a core
-	wrote   time.Duration     // how long the ports have taken
+
+	waited       time.Duration // for memory and a core, before it began
+	pausedInWait time.Duration // the part of the coroutine's pauses that waited includes
+	wrote        time.Duration // how long the ports have taken
 
 	checksums plan.Checksums // of the splits or partitions that it has finished
 	latest    plan.Checksums // of the current one: first those in the pieces that it reuses, and at its end all
@@ -98,6 +100,7 @@ func (r *run) execute() (plan.Result, error) {
 func (r *run) join() error {
 	share, err := r.share()
 	r.waited = time.Since(r.since)
+	r.pausedInWait = r.coroutine.Paused() - r.pausedBefore
 	if err != nil {
 		return err
 	}
@@ -146,7 +149,7 @@ func (r *run) openBlocks() error {
 		if err != nil {
 			return fmt.Errorf("%v: %w", r.job.Program[node], err)
 		}
-		r.ports[node] = timedPort{port, &r.wrote}
+		r.ports[node] = timedPort{port, r}
 	}
 	return r.openRouters()
 }
@@ -289,7 +292,7 @@ func (r *run) runStage(partition int, open func() ([]exec.Source, error)) (err e
 			if err != nil {
 				return err
 			}
-			parts, ports[node] = append(parts, p), timedPort{p, &r.wrote}
+			parts, ports[node] = append(parts, p), timedPort{p, r}
 		}
 		if blocks != nil && r.job.Program[node].Forwards() {
 			forward := &forwardPort{blocks: blocks, partition: uint32(partition % stage.OutputPartitions[i])}
@@ -326,13 +329,13 @@ func (r *run) runStage(partition int, open func() ([]exec.Source, error)) (err e
 	if err := r.endChecksums(); err != nil {
 		return err
 	}
-	began := time.Now()
+	began := r.coroutine.Clock()
 	for _, p := range parts {
 		if err := p.close(); err != nil {
 			return err
 		}
 	}
-	r.wrote += time.Since(began)
+	r.wrote += r.coroutine.Clock() - began
 	return nil
 }
 
@@ -343,12 +346,13 @@ func (r *run) saves(node int) bool {
 
 // commit commits everything that the run wrote.
 func (r *run) commit() (plan.Result, error) {
-	began := time.Now()
+	began := r.coroutine.Clock()
 	if err := r.spill.Close(); err != nil {
 		return plan.Result{}, err
 	}
 	result := plan.Result{Counters: r.task.Counters(), Metrics: r.task.Metrics(), Frequent: r.task.Frequent()}
 	result.Checksums = r.checksums
+	result.OperatorTimes = r.task.OperatorTimes()
 	for _, f := range r.task.AllFolded() {
 		// Only a stage whose partitions are coalesced needs it, and it would lengthen the masters' log.
 		if slices.ContainsFunc(r.job.Stages, func(s plan.Stage) bool { return s.Root == f.Exchange && s.Partitions > 1 && s.Grain != "" }) {
@@ -379,7 +383,9 @@ func (r *run) commit() (plan.Result, error) {
 		}
 	}
 	m.GrantedBytes, m.PeakBytes = r.task.Share.Granted(), max(m.PeakBytes, r.task.Share.Peak())
-	m.WaitNanos, m.WriteNanos = r.waited.Nanoseconds(), (r.wrote + time.Since(began)).Nanoseconds()
+	m.WaitNanos = r.waited.Nanoseconds()
+	m.PausedNanos = (r.coroutine.Paused() - r.pausedInWait).Nanoseconds()
+	m.WriteNanos = (r.wrote + r.coroutine.Clock() - began).Nanoseconds()
 	if r.blocks != nil {
 		m.WriteNanos = max(0, m.WriteNanos-r.blocks.Metrics().SpillWaitNanos) // the ports waited for the directory
 	}
@@ -442,13 +448,13 @@ func (discardPort) Write(arrow.Record, []uint32) error { return nil }
 // timedPort adds up how long a port takes.
 type timedPort struct {
 	exec.Port
-	spent *time.Duration
+	run *run
 }
 
 func (p timedPort) Write(rec arrow.Record, parts []uint32) error {
-	began := time.Now()
+	began := p.run.coroutine.Clock()
 	err := p.Port.Write(rec, parts)
-	*p.spent += time.Since(began)
+	p.run.wrote += p.run.coroutine.Clock() - began
 	return err
 }
 

@@ -13,11 +13,12 @@ type Metrics struct {
 	SpillWaitNanos int64 `json:"spill_wait_nanos"` // how long attempts waited for the temporary directory
 	GrantedBytes   int64 `json:"granted_bytes"`    // the memory that attempts were granted, added up
 	PeakBytes      int64 `json:"peak_bytes"`       // the most memory that one attempt held at a time
-	// Where the time of the attempts went. What is left of RunNanos is the time of the operators.
-	RunNanos   int64 `json:"run_nanos"`   // from the start order to the end
-	WaitNanos  int64 `json:"wait_nanos"`  // until there was memory and a core
-	ReadNanos  int64 `json:"read_nanos"`  // reading and decoding the input
-	WriteNanos int64 `json:"write_nanos"` // encoding and writing the output
+	// Where the time of the attempts went. What is left of RunNanos, besides SpillWaitNanos, is the time of the operators.
+	RunNanos    int64 `json:"run_nanos"`             // from the start order to the end
+	WaitNanos   int64 `json:"wait_nanos"`            // until there was memory and a core
+	PausedNanos int64 `json:"paused_nanos,omitzero"` // later waits for a core, for memory or for other tasks
+	ReadNanos   int64 `json:"read_nanos"`            // reading the input into batches
+	WriteNanos  int64 `json:"write_nanos"`           // writing batches to the outputs
 	// Records is how many records the stage's root has yielded or rejected. It is zero unless the job's limit exceeds MaxInlineRecords.
 	Records int64 `json:"-"`
 	// Calls is zero unless the stage waits for a service.
@@ -45,8 +46,16 @@ func (m *Metrics) addTimes(o *Metrics, sign int64) {
 	m.GrantedBytes += sign * o.GrantedBytes
 	m.RunNanos += sign * o.RunNanos
 	m.WaitNanos += sign * o.WaitNanos
+	m.PausedNanos += sign * o.PausedNanos
 	m.ReadNanos += sign * o.ReadNanos
 	m.WriteNanos += sign * o.WriteNanos
 	m.Records += sign * o.Records
 	m.Calls.addTimes(o.Calls, sign)
+}
+
+// OperatorTime is an estimate of how long an operator has taken in one attempt, without the attempt's pauses. It includes
+// the operator's functions, its reading and its writing.
+type OperatorTime struct {
+	Node  int
+	Nanos int64
 }

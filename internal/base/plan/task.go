@@ -143,6 +143,8 @@ type Result struct {
 	Counters map[string]int64 `json:"counters,omitempty"` // the user's counters, and the traffic with object stores
 	Tallies  tally.Counts     `json:"-"`
 	Metrics  Metrics          `json:"metrics"`
+	// OperatorTimes are only for the journal.
+	OperatorTimes []OperatorTime `json:"-"`
 	// Quarantine lists the records that this attempt newly quarantined; nil if there are none.
 	Quarantine *Quarantine `json:"quarantine,omitempty"`
 	// Frequent lists the most common keys among the records that the attempt sent to its exchanges. It is used only for display.

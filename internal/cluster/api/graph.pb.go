@@ -3452,6 +3452,7 @@ type Metrics struct {
 	ReadNanos      int64                  `protobuf:"varint,13,opt,name=read_nanos,json=readNanos,proto3" json:"read_nanos,omitempty"`
 	WriteNanos     int64                  `protobuf:"varint,14,opt,name=write_nanos,json=writeNanos,proto3" json:"write_nanos,omitempty"`
 	Calls          *CallCounts            `protobuf:"bytes,15,opt,name=calls,proto3" json:"calls,omitempty"`
+	PausedNanos    int64                  `protobuf:"varint,16,opt,name=paused_nanos,json=pausedNanos,proto3" json:"paused_nanos,omitempty"`
 	Records        int64                  `protobuf:"varint,30,opt,name=records,proto3" json:"records,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -3590,6 +3591,13 @@ func (x *Metrics) GetCalls() *CallCounts {
 		return x.Calls
 	}
 	return nil
+}
+
+func (x *Metrics) GetPausedNanos() int64 {
+	if x != nil {
+		return x.PausedNanos
+	}
+	return 0
 }
 
 func (x *Metrics) GetRecords() int64 {
@@ -3855,6 +3863,7 @@ type Result struct {
 	Folded        []*Folded              `protobuf:"bytes,8,rep,name=folded,proto3" json:"folded,omitempty"`
 	Checksums     []*Checksum            `protobuf:"bytes,9,rep,name=checksums,proto3" json:"checksums,omitempty"`
 	Tallies       []*Tally               `protobuf:"bytes,10,rep,name=tallies,proto3" json:"tallies,omitempty"`
+	OperatorTimes []*OperatorTime        `protobuf:"bytes,11,rep,name=operator_times,json=operatorTimes,proto3" json:"operator_times,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3959,6 +3968,66 @@ func (x *Result) GetTallies() []*Tally {
 	return nil
 }
 
+func (x *Result) GetOperatorTimes() []*OperatorTime {
+	if x != nil {
+		return x.OperatorTimes
+	}
+	return nil
+}
+
+// OperatorTime is a plan.OperatorTime.
+type OperatorTime struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          int32                  `protobuf:"varint,1,opt,name=node,proto3" json:"node,omitempty"`
+	Nanos         int64                  `protobuf:"varint,2,opt,name=nanos,proto3" json:"nanos,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OperatorTime) Reset() {
+	*x = OperatorTime{}
+	mi := &file_fletch_v1_graph_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OperatorTime) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OperatorTime) ProtoMessage() {}
+
+func (x *OperatorTime) ProtoReflect() protoreflect.Message {
+	mi := &file_fletch_v1_graph_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OperatorTime.ProtoReflect.Descriptor instead.
+func (*OperatorTime) Descriptor() ([]byte, []int) {
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *OperatorTime) GetNode() int32 {
+	if x != nil {
+		return x.Node
+	}
+	return 0
+}
+
+func (x *OperatorTime) GetNanos() int64 {
+	if x != nil {
+		return x.Nanos
+	}
+	return 0
+}
+
 // Tally is a tally.Key with its count.
 type Tally struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3975,7 +4044,7 @@ type Tally struct {
 
 func (x *Tally) Reset() {
 	*x = Tally{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[40]
+	mi := &file_fletch_v1_graph_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3987,7 +4056,7 @@ func (x *Tally) String() string {
 func (*Tally) ProtoMessage() {}
 
 func (x *Tally) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[40]
+	mi := &file_fletch_v1_graph_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4000,7 +4069,7 @@ func (x *Tally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tally.ProtoReflect.Descriptor instead.
 func (*Tally) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{40}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Tally) GetKind() uint32 {
@@ -4065,7 +4134,7 @@ type Checksum struct {
 
 func (x *Checksum) Reset() {
 	*x = Checksum{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[41]
+	mi := &file_fletch_v1_graph_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4077,7 +4146,7 @@ func (x *Checksum) String() string {
 func (*Checksum) ProtoMessage() {}
 
 func (x *Checksum) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[41]
+	mi := &file_fletch_v1_graph_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4090,7 +4159,7 @@ func (x *Checksum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checksum.ProtoReflect.Descriptor instead.
 func (*Checksum) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{41}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Checksum) GetNode() int32 {
@@ -4133,7 +4202,7 @@ type Folded struct {
 
 func (x *Folded) Reset() {
 	*x = Folded{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[42]
+	mi := &file_fletch_v1_graph_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4145,7 +4214,7 @@ func (x *Folded) String() string {
 func (*Folded) ProtoMessage() {}
 
 func (x *Folded) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[42]
+	mi := &file_fletch_v1_graph_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4158,7 +4227,7 @@ func (x *Folded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Folded.ProtoReflect.Descriptor instead.
 func (*Folded) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{42}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Folded) GetExchange() int32 {
@@ -4200,7 +4269,7 @@ type Frequent struct {
 
 func (x *Frequent) Reset() {
 	*x = Frequent{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[43]
+	mi := &file_fletch_v1_graph_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4212,7 +4281,7 @@ func (x *Frequent) String() string {
 func (*Frequent) ProtoMessage() {}
 
 func (x *Frequent) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[43]
+	mi := &file_fletch_v1_graph_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4225,7 +4294,7 @@ func (x *Frequent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frequent.ProtoReflect.Descriptor instead.
 func (*Frequent) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{43}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Frequent) GetExchange() int32 {
@@ -4262,7 +4331,7 @@ type Quarantine struct {
 
 func (x *Quarantine) Reset() {
 	*x = Quarantine{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[44]
+	mi := &file_fletch_v1_graph_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4274,7 +4343,7 @@ func (x *Quarantine) String() string {
 func (*Quarantine) ProtoMessage() {}
 
 func (x *Quarantine) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[44]
+	mi := &file_fletch_v1_graph_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4287,7 +4356,7 @@ func (x *Quarantine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quarantine.ProtoReflect.Descriptor instead.
 func (*Quarantine) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{44}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Quarantine) GetRecords() []byte {
@@ -4341,7 +4410,7 @@ type LostInput struct {
 
 func (x *LostInput) Reset() {
 	*x = LostInput{}
-	mi := &file_fletch_v1_graph_proto_msgTypes[45]
+	mi := &file_fletch_v1_graph_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4353,7 +4422,7 @@ func (x *LostInput) String() string {
 func (*LostInput) ProtoMessage() {}
 
 func (x *LostInput) ProtoReflect() protoreflect.Message {
-	mi := &file_fletch_v1_graph_proto_msgTypes[45]
+	mi := &file_fletch_v1_graph_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4366,7 +4435,7 @@ func (x *LostInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostInput.ProtoReflect.Descriptor instead.
 func (*LostInput) Descriptor() ([]byte, []int) {
-	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{45}
+	return file_fletch_v1_graph_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *LostInput) GetFiles() int64 {
@@ -4772,7 +4841,7 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\bprogress\x18\x04 \x01(\v2\x16.fletch.v1.RunProgressR\bprogress\"G\n" +
 	"\tNodeFound\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12&\n" +
-	"\x05found\x18\x02 \x01(\v2\x10.fletch.v1.FoundR\x05found\"\x88\x04\n" +
+	"\x05found\x18\x02 \x01(\v2\x10.fletch.v1.FoundR\x05found\"\xab\x04\n" +
 	"\aMetrics\x12\x17\n" +
 	"\arows_in\x18\x01 \x01(\x03R\x06rowsIn\x12\x19\n" +
 	"\bbytes_in\x18\x02 \x01(\x03R\abytesIn\x12\x19\n" +
@@ -4793,7 +4862,8 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"read_nanos\x18\r \x01(\x03R\treadNanos\x12\x1f\n" +
 	"\vwrite_nanos\x18\x0e \x01(\x03R\n" +
 	"writeNanos\x12+\n" +
-	"\x05calls\x18\x0f \x01(\v2\x15.fletch.v1.CallCountsR\x05calls\x12\x18\n" +
+	"\x05calls\x18\x0f \x01(\v2\x15.fletch.v1.CallCountsR\x05calls\x12!\n" +
+	"\fpaused_nanos\x18\x10 \x01(\x03R\vpausedNanos\x12\x18\n" +
 	"\arecords\x18\x1e \x01(\x03R\arecords\"\xcb\x01\n" +
 	"\n" +
 	"CallCounts\x12\x12\n" +
@@ -4815,7 +4885,7 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\x05bytes\x18\x05 \x01(\x03R\x05bytes\x12\x16\n" +
 	"\x06crc32c\x18\x06 \x01(\aR\x06crc32c\x12\x14\n" +
 	"\x05files\x18\a \x01(\x05R\x05files\x12\x18\n" +
-	"\areceipt\x18\b \x01(\fR\areceipt\"\xaa\x04\n" +
+	"\areceipt\x18\b \x01(\fR\areceipt\"\xea\x04\n" +
 	"\x06Result\x124\n" +
 	"\bshuffles\x18\x01 \x03(\v2\x18.fletch.v1.ShuffleOutputR\bshuffles\x12%\n" +
 	"\x05parts\x18\x02 \x03(\v2\x0f.fletch.v1.PartR\x05parts\x12;\n" +
@@ -4829,10 +4899,14 @@ const file_fletch_v1_graph_proto_rawDesc = "" +
 	"\x06folded\x18\b \x03(\v2\x11.fletch.v1.FoldedR\x06folded\x121\n" +
 	"\tchecksums\x18\t \x03(\v2\x13.fletch.v1.ChecksumR\tchecksums\x12*\n" +
 	"\atallies\x18\n" +
-	" \x03(\v2\x10.fletch.v1.TallyR\atallies\x1a;\n" +
+	" \x03(\v2\x10.fletch.v1.TallyR\atallies\x12>\n" +
+	"\x0eoperator_times\x18\v \x03(\v2\x17.fletch.v1.OperatorTimeR\roperatorTimes\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x97\x01\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"8\n" +
+	"\fOperatorTime\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\x05R\x04node\x12\x14\n" +
+	"\x05nanos\x18\x02 \x01(\x03R\x05nanos\"\x97\x01\n" +
 	"\x05Tally\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x14\n" +
 	"\x05stage\x18\x02 \x01(\x05R\x05stage\x12\x12\n" +
@@ -4887,7 +4961,7 @@ func file_fletch_v1_graph_proto_rawDescGZIP() []byte {
 }
 
 var file_fletch_v1_graph_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_fletch_v1_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
+var file_fletch_v1_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
 var file_fletch_v1_graph_proto_goTypes = []any{
 	(Step_Kind)(0),            // 0: fletch.v1.Step.Kind
 	(StepResult_Published)(0), // 1: fletch.v1.StepResult.Published
@@ -4931,13 +5005,14 @@ var file_fletch_v1_graph_proto_goTypes = []any{
 	(*ShuffleOutput)(nil),     // 39: fletch.v1.ShuffleOutput
 	(*Part)(nil),              // 40: fletch.v1.Part
 	(*Result)(nil),            // 41: fletch.v1.Result
-	(*Tally)(nil),             // 42: fletch.v1.Tally
-	(*Checksum)(nil),          // 43: fletch.v1.Checksum
-	(*Folded)(nil),            // 44: fletch.v1.Folded
-	(*Frequent)(nil),          // 45: fletch.v1.Frequent
-	(*Quarantine)(nil),        // 46: fletch.v1.Quarantine
-	(*LostInput)(nil),         // 47: fletch.v1.LostInput
-	nil,                       // 48: fletch.v1.Result.CountersEntry
+	(*OperatorTime)(nil),      // 42: fletch.v1.OperatorTime
+	(*Tally)(nil),             // 43: fletch.v1.Tally
+	(*Checksum)(nil),          // 44: fletch.v1.Checksum
+	(*Folded)(nil),            // 45: fletch.v1.Folded
+	(*Frequent)(nil),          // 46: fletch.v1.Frequent
+	(*Quarantine)(nil),        // 47: fletch.v1.Quarantine
+	(*LostInput)(nil),         // 48: fletch.v1.LostInput
+	nil,                       // 49: fletch.v1.Result.CountersEntry
 }
 var file_fletch_v1_graph_proto_depIdxs = []int32{
 	13, // 0: fletch.v1.Graph.nodes:type_name -> fletch.v1.Node
@@ -4952,7 +5027,7 @@ var file_fletch_v1_graph_proto_depIdxs = []int32{
 	10, // 9: fletch.v1.Stored.seal:type_name -> fletch.v1.Seal
 	40, // 10: fletch.v1.Seal.pieces:type_name -> fletch.v1.Part
 	40, // 11: fletch.v1.Seal.quarantine:type_name -> fletch.v1.Part
-	43, // 12: fletch.v1.Seal.checksums:type_name -> fletch.v1.Checksum
+	44, // 12: fletch.v1.Seal.checksums:type_name -> fletch.v1.Checksum
 	18, // 13: fletch.v1.Node.source:type_name -> fletch.v1.Input
 	20, // 14: fletch.v1.Node.exchange:type_name -> fletch.v1.Shuffle
 	21, // 15: fletch.v1.Node.sink:type_name -> fletch.v1.Location
@@ -4974,7 +5049,7 @@ var file_fletch_v1_graph_proto_depIdxs = []int32{
 	31, // 31: fletch.v1.Task.coalesced:type_name -> fletch.v1.Coalesced
 	40, // 32: fletch.v1.Orders.pieces:type_name -> fletch.v1.Part
 	40, // 33: fletch.v1.Orders.quarantine:type_name -> fletch.v1.Part
-	43, // 34: fletch.v1.Orders.checksums:type_name -> fletch.v1.Checksum
+	44, // 34: fletch.v1.Orders.checksums:type_name -> fletch.v1.Checksum
 	40, // 35: fletch.v1.Orders.skip:type_name -> fletch.v1.Part
 	0,  // 36: fletch.v1.Step.kind:type_name -> fletch.v1.Step.Kind
 	40, // 37: fletch.v1.Step.parts:type_name -> fletch.v1.Part
@@ -4989,22 +5064,23 @@ var file_fletch_v1_graph_proto_depIdxs = []int32{
 	38, // 46: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
 	39, // 47: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
 	40, // 48: fletch.v1.Result.parts:type_name -> fletch.v1.Part
-	48, // 49: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
+	49, // 49: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
 	37, // 50: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
-	46, // 51: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
-	45, // 52: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
+	47, // 51: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
+	46, // 52: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
 	34, // 53: fletch.v1.Result.step:type_name -> fletch.v1.StepResult
-	44, // 54: fletch.v1.Result.folded:type_name -> fletch.v1.Folded
-	43, // 55: fletch.v1.Result.checksums:type_name -> fletch.v1.Checksum
-	42, // 56: fletch.v1.Result.tallies:type_name -> fletch.v1.Tally
-	40, // 57: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
-	40, // 58: fletch.v1.Quarantine.ids:type_name -> fletch.v1.Part
-	47, // 59: fletch.v1.Quarantine.lost:type_name -> fletch.v1.LostInput
-	60, // [60:60] is the sub-list for method output_type
-	60, // [60:60] is the sub-list for method input_type
-	60, // [60:60] is the sub-list for extension type_name
-	60, // [60:60] is the sub-list for extension extendee
-	0,  // [0:60] is the sub-list for field type_name
+	45, // 54: fletch.v1.Result.folded:type_name -> fletch.v1.Folded
+	44, // 55: fletch.v1.Result.checksums:type_name -> fletch.v1.Checksum
+	43, // 56: fletch.v1.Result.tallies:type_name -> fletch.v1.Tally
+	42, // 57: fletch.v1.Result.operator_times:type_name -> fletch.v1.OperatorTime
+	40, // 58: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
+	40, // 59: fletch.v1.Quarantine.ids:type_name -> fletch.v1.Part
+	48, // 60: fletch.v1.Quarantine.lost:type_name -> fletch.v1.LostInput
+	61, // [61:61] is the sub-list for method output_type
+	61, // [61:61] is the sub-list for method input_type
+	61, // [61:61] is the sub-list for extension type_name
+	61, // [61:61] is the sub-list for extension extendee
+	0,  // [0:61] is the sub-list for field type_name
 }
 
 func init() { file_fletch_v1_graph_proto_init() }
@@ -5018,7 +5094,7 @@ func file_fletch_v1_graph_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fletch_v1_graph_proto_rawDesc), len(file_fletch_v1_graph_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   47,
+			NumMessages:   48,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -11,6 +11,9 @@ func ResultOf(r *plan.Result) *Result {
 	m := &Result{Parts: partsOf(r.Parts), Counters: CountersOf(r.Counters), Metrics: MetricsOf(r.Metrics), Quarantine: QuarantineOf(r.Quarantine)}
 	m.Checksums = ChecksumsOf(r.Checksums)
 	m.Tallies = TalliesOf(r.Tallies)
+	for _, t := range r.OperatorTimes {
+		m.OperatorTimes = append(m.OperatorTimes, &OperatorTime{Node: narrow(t.Node), Nanos: t.Nanos})
+	}
 	for _, s := range r.Shuffles {
 		m.Shuffles = append(m.Shuffles, &ShuffleOutput{Exchange: narrow(s.Exchange), Bytes: s.Bytes})
 	}
@@ -47,6 +50,9 @@ func (m *Result) Plan() (*plan.Result, error) {
 	if c.count("tallies", len(m.GetTallies()), maxCounters) {
 		r.Tallies = Tallies(m.GetTallies())
 	}
+	if c.count("operators' times", len(m.GetOperatorTimes()), maxNodes) {
+		r.OperatorTimes = Each(m.GetOperatorTimes(), c.operatorTime)
+	}
 	r.Checksums = c.checksums(m.GetChecksums())
 	quarantine, err := m.GetQuarantine().Plan()
 	c.keep(err)
@@ -55,6 +61,13 @@ func (m *Result) Plan() (*plan.Result, error) {
 	c.keep(err)
 	r.Metrics = metrics
 	return checked(c, r)
+}
+
+func (c *checker) operatorTime(m *OperatorTime) plan.OperatorTime {
+	return plan.OperatorTime{
+		Node:  c.index("a timed operator", m.GetNode(), maxNodes),
+		Nanos: c.size("an operator's time", m.GetNanos()),
+	}
 }
 
 func (c *checker) folded(m *Folded) plan.Folded {
@@ -94,7 +107,7 @@ func MetricsOf(m plan.Metrics) *Metrics {
 		ShuffleBytes: m.ShuffleBytes, SpilledBytes: m.SpilledBytes, Spills: m.Spills, SpillWaitNanos: m.SpillWaitNanos,
 		GrantedBytes: m.GrantedBytes, PeakBytes: m.PeakBytes,
 		RunNanos: m.RunNanos, WaitNanos: m.WaitNanos, ReadNanos: m.ReadNanos, WriteNanos: m.WriteNanos,
-		Calls: CallCountsOf(m.Calls), Records: m.Records,
+		Calls: CallCountsOf(m.Calls), Records: m.Records, PausedNanos: m.PausedNanos,
 	}
 }
 
@@ -115,6 +128,7 @@ func (m *Metrics) Plan() (plan.Metrics, error) {
 		PeakBytes:      c.size("peak bytes", m.GetPeakBytes()),
 		RunNanos:       c.size("the time", m.GetRunNanos()),
 		WaitNanos:      c.size("the time of waiting", m.GetWaitNanos()),
+		PausedNanos:    c.size("the time of pauses", m.GetPausedNanos()),
 		ReadNanos:      c.size("the time of reading", m.GetReadNanos()),
 		WriteNanos:     c.size("the time of writing", m.GetWriteNanos()),
 		Calls:          m.GetCalls().Plan(),

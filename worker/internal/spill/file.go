@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"sync"
-	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -166,7 +165,7 @@ func (f *File) recycle(b []byte) {
 
 // await is coro.Await and counts how long it takes.
 func await[T any](f *File, future *coro.Future[T]) (T, error) {
-	start := time.Now()
-	defer func() { f.metrics.SpillWaitNanos += time.Since(start).Nanoseconds() }()
+	start := f.c.Clock()
+	defer func() { f.metrics.SpillWaitNanos += (f.c.Clock() - start).Nanoseconds() }()
 	return coro.Await(f.c, future)
 }

@@ -47,7 +47,7 @@ func (c *crew) each(t *exec.Task, parts int, do func(t *exec.Task, part int) err
 	c.next = &s.next
 	defer func() {
 		t.Progress.Waits.Store(true)
-		coro.Join(t.Coroutine, &s.done) //nolint:errcheck // it has no error
+		coro.JoinOthers(t.Coroutine, &s.done) //nolint:errcheck // it has no error
 		t.Progress.Waits.Store(false)
 		switch s.do = nil; { // it refers to memory that the table does not keep
 		case err != nil:
@@ -84,7 +84,7 @@ func (c *crew) dismiss() { c.next.Complete(nil, nil) }
 func (c *crew) help(t *exec.Task) error {
 	for next := &c.first; ; {
 		t.Progress.Waits.Store(true)
-		s, err := coro.Await(t.Coroutine, next)
+		s, err := coro.AwaitOthers(t.Coroutine, next)
 		t.Progress.Waits.Store(false)
 		if s == nil {
 			return err

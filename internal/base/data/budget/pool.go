@@ -176,7 +176,7 @@ func (p *Pool) await(c *coro.Coroutine, w *waiter) error {
 			p.withdraw(w)
 		}
 	}()
-	_, err := coro.Await(c, &w.settled)
+	_, err := coro.AwaitOthers(c, &w.settled)
 	returned = err == nil
 	return err
 }

@@ -181,7 +181,7 @@ export const figures = (journal, stage) => once(stage, 'figures', () => {
     sum.spilled += a[c.spilled_bytes];
     sum.peak = Math.max(sum.peak, a[c.peak_bytes]);
     sum.time += a[c.time];
-    sum.wait += a[c.wait];
+    sum.wait += waitOf(journal, a);
     sum.read += a[c.read];
     sum.spill += a[c.spill];
     sum.write += a[c.write];
@@ -205,8 +205,11 @@ export function elapsed(journal, stage, status) {
   return live ? live.seconds * 1e6 : Math.max(last - first, 0);
 }
 
-// busy returns how long an attempt took once it had a process, memory and a core.
-const busy = (journal, a) => a[journal.column.time] - a[journal.column.wait];
+// waitOf returns how long an attempt waited for a process, memory, a core and other tasks, before it began and later.
+export const waitOf = (journal, a) => a[journal.column.wait] + (a[journal.column.paused] ?? 0);
+
+// busy returns how long an attempt took without that.
+const busy = (journal, a) => a[journal.column.time] - waitOf(journal, a);
 
 // spread returns the least, median and largest value of a column, or of busy, over the attempts that count, and all values in order.
 export const spread = (journal, stage, column) => once(stage, column, () => {

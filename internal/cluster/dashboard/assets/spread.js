@@ -2,7 +2,7 @@
 
 import { h } from './dom.js';
 import { partsOf, workOf } from './graph.js';
-import { spread } from './journal.js';
+import { spread, waitOf } from './journal.js';
 import { bytes, count, duration, several } from './text.js';
 
 const bins = 30;
@@ -33,7 +33,7 @@ function histogram({ values, least, most, median }, title, text) {
 // where says where the time of an attempt went.
 export function where(journal, a) {
   const c = journal.column;
-  const sum = { time: a[c.time], wait: a[c.wait], read: a[c.read], spill: a[c.spill], write: a[c.write] };
+  const sum = { time: a[c.time], wait: waitOf(journal, a), read: a[c.read], spill: a[c.spill], write: a[c.write] };
   if (sum.wait + sum.read + sum.spill + sum.write === 0) return '';
   sum.work = workOf(sum);
   return partsOf(journal.stages[a[c.stage]]).filter(([part]) => sum[part] >= 0.02 * sum.time).map(([part, name]) => `${name} ${duration(sum[part])}`.replaceAll(' ', '\u00a0')).join(', ');

@@ -1,6 +1,7 @@
 // When each attempt ran, and on which worker. Attempts that ran at the same time are in lanes of their own.
 
 import { parts, workOf } from './graph.js';
+import { waitOf } from './journal.js';
 import { duration, naturally } from './text.js';
 import { hasWords } from './widgets.js';
 
@@ -185,7 +186,7 @@ export class Timeline {
       pen.fillStyle = a[c.outcome] === 'failed' ? colors.failed : colors.lost;
       pen.fillRect(left, top, Math.max(end - left, 2), high);
     } else {
-      const sum = { time: a[c.time], wait: a[c.wait], read: a[c.read], spill: a[c.spill], write: a[c.write] };
+      const sum = { time: a[c.time], wait: waitOf(this.journal, a), read: a[c.read], spill: a[c.spill], write: a[c.write] };
       sum.work = workOf(sum);
       let x = this.x(a[c.start]);
       for (const [part] of parts) {

@@ -26,6 +26,8 @@ const begin = `{"event":"job","id":"j-1","operators":[{"id":0,"op":"Read","kind"
 //	until at=T    the job lasts that long
 //	plan stage=N tasks=N at=T
 //	OUTCOME stage=N task=FIRST tasks=N on=WORKER at=T for=T ...    equal attempts; the outcome may be "running"
+//
+// An attempt's in="NODE":T,... has the microseconds of its operators.
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata/scripts", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
@@ -102,8 +104,8 @@ func expand(script string) (string, *Live) {
 			live.Running = append(live.Running, journal.Attempt{Stage: int(stage), Task: int(n("task", 1)), Worker: args["on"], Start: at, Time: took, RowsIn: n("rows", 1)})
 		default:
 			more := ""
-			if args["error"]+args["calls"] != "" {
-				more = fmt.Sprintf(",%q,{%s}", args["error"], args["calls"])
+			if args["error"]+args["calls"]+args["paused"]+args["in"] != "" {
+				more = fmt.Sprintf(",%q,{%s},%d,{%s}", args["error"], args["calls"], n("paused", 1e6), args["in"])
 			}
 			for i := range n("tasks", 1) {
 				fmt.Fprintf(&text, `[%d,%d,"0.1.0",%q,%d,%d,%q,%d,%d,%d,%d,%d,%d,%d,0,0,%d,64000000%s]`+"\n",

@@ -9,7 +9,7 @@ import (
 func (a *analysis) dataFlow() []*report.Advice {
 	list, taskTime := []*report.Advice{a.spilled(), a.smallFiles()}, 0.0
 	for _, f := range a.stages {
-		taskTime += f.sum.time
+		taskTime += f.sum.busy()
 	}
 	for _, f := range a.computing() {
 		if a.oneKey(f) == nil { // that advice says the same
@@ -42,10 +42,10 @@ func (a *analysis) spilled() *report.Advice {
 
 // grouped finds a GroupByKey from which little comes out. taskTime is that of the whole job.
 func (a *analysis) grouped(f *figures, taskTime float64) *report.Advice {
-	own := f.sum.time
+	own := f.sum.busy()
 	for _, id := range f.After {
 		if a.stage(id) != nil {
-			own += a.stages[id].sum.time
+			own += a.stages[id].sum.busy()
 		}
 	}
 	if f.sum.rowsIn < max(20*f.sum.rowsOut, 1e5) || own < 2*matters*taskTime {

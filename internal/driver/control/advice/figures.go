@@ -53,6 +53,7 @@ func (f *figures) count(a *attempt) {
 	f.done = append(f.done, a)
 	f.sum.time += a.time
 	f.sum.wait += a.wait
+	f.sum.paused += a.paused
 	f.sum.spill += a.spill
 	f.sum.work += a.work
 	f.sum.rowsIn += a.rowsIn

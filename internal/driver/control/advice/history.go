@@ -49,7 +49,8 @@ type stage struct {
 	attempts []*attempt
 	tasks    map[int]*attempt // of the latest plan: the last winner of each task
 	calls    plan.CallCounts
-	owed     int // attempts that a rollback has undone, and that have not been repeated yet
+	times    operatorTimes // of its successful attempts
+	owed     int           // attempts that a rollback has undone, and that have not been repeated yet
 }
 
 func (s *stage) unfinished() bool { return !s.plan.Skipped && len(s.tasks) < max(s.plan.Tasks, 1) }
@@ -57,8 +58,10 @@ func (s *stage) unfinished() bool { return !s.plan.Skipped && len(s.tasks) < max
 type attempt struct {
 	task, round                                       int
 	worker, outcome                                   string
-	start, time, wait, spill, work                    float64
+	start, time, wait, paused, spill, work            float64
 	rowsIn, bytesIn, rowsOut, shuffled, spilled, peak int64
+
+	busiest int32 // the node that took most of its time; -1 if there is none
 
 	failure   string // the first line of its error
 	undone    bool   // it had won, and its output was lost
@@ -70,8 +73,8 @@ func (a *attempt) began() float64 { return a.start + a.wait }
 
 func (a *attempt) end() float64 { return a.start + a.time }
 
-// busy returns how long the attempt took once it had a process, memory and a core.
-func (a *attempt) busy() float64 { return a.time - a.wait }
+// busy returns how long the attempt took, without its waits for a process, memory, a core and other tasks.
+func (a *attempt) busy() float64 { return a.time - a.wait - a.paused }
 
 // counts reports whether the attempt's result is used.
 func (a *attempt) counts() bool { return a != nil && a.outcome == journal.OK && !a.undone }
@@ -188,6 +191,7 @@ func (h *History) add(line *journal.Attempt) {
 	s.attempts, h.previous, h.latest = append(s.attempts, a), a, max(h.latest, a.end())
 	if a.outcome == journal.OK {
 		s.tasks[a.task], s.owed = a, max(s.owed-1, 0)
+		s.times.add(s, line, a.busy())
 	}
 	switch a.outcome {
 	case journal.OK, journal.Unfinished:
@@ -203,6 +207,13 @@ func (s *stage) attemptOf(l *journal.Attempt) *attempt {
 		task: l.Task, worker: l.Worker, outcome: l.Outcome, repeats: s.owed > 0 || before != nil && before.undone,
 		start: float64(l.Start), time: float64(max(l.Time, 0)), wait: float64(max(min(l.Wait, l.Time), 0)), spill: float64(l.Spill),
 		rowsIn: l.RowsIn, bytesIn: l.BytesIn, rowsOut: l.RowsOut, shuffled: l.ShuffledBytes, spilled: l.SpilledBytes, peak: l.PeakBytes,
+	}
+	a.paused = min(float64(max(l.Paused, 0)), a.busy())
+	a.busiest = -1
+	for _, node := range s.Operators {
+		if float64(l.OperatorTimes[node]) > slowWorkShare*a.busy() {
+			a.busiest = int32(node) //nolint:gosec // it is only looked up
+		}
 	}
 	a.work = min(max(a.busy()-float64(l.Read)-a.spill-float64(l.Write), 0), a.busy())
 	return a

@@ -36,7 +36,7 @@ func (a *analysis) stragglers(outage bool) (list []*report.Advice) {
 		}
 		cause := cmp.Or(a.oneFile(f, cores), a.oneKey(f), unevenInput(f))
 		if cause == nil && !outage && (worker == nil || worker.Stage != f.ID) {
-			cause = slowTask(f)
+			cause = a.slowTask(f)
 		}
 		if list = append(list, cause); !outage && (cause == nil || cause.Kind != "file") {
 			list = append(list, a.fewTasks(f, cores))
@@ -68,7 +68,7 @@ func (a *analysis) oneFile(f *figures, cores int) *report.Advice {
 		return nil
 	}
 	repartition := ""
-	if cores > 1 && len(a.suspects(f)) > 0 {
+	if cores > 1 && len(a.suspects(f)) > 0 && a.dividable(f) != "" {
 		repartition = fmt.Sprintf(" If you can't, put Repartition(records, %d) directly after the read.", 2*cores)
 	}
 	return say("file", f.ID, f.lag(), "One task reads %s (%s) alone, and %s. A compressed file can't be divided, nor can an archive or a JSON wrapper: "+
@@ -88,7 +88,7 @@ func (a *analysis) oneKey(f *figures) *report.Advice {
 		}
 		if f.lags && f.plan.Stripes > 0 {
 			return say("key", f.ID, f.lag(), "%s of the records have the key “%s”. %d tasks share them by their bytes, but one %s; the median of stage %d is %s. "+
-				"If the functions after %s are slow, put Repartition before them.",
+				"If the operators after %s are slow, put Repartition before them.",
 				percent(key.Share), key.Key, f.plan.Stripes, f.took(), f.ID, duration(f.medianTime), named(&f.root))
 		}
 		if f.lags || f.size() == 1 && f.elapsed > 2*matters*a.total && key.Share > 0.4 {
@@ -118,7 +118,7 @@ func unevenInput(f *figures) *report.Advice {
 }
 
 // slowTask finds a task that takes much longer than the others for the same input.
-func slowTask(f *figures) *report.Advice {
+func (a *analysis) slowTask(f *figures) *report.Advice {
 	if !f.lags || f.lag() < noise || float64(f.slowest.bytesIn) > 2*f.medianBytes {
 		return nil
 	}
@@ -126,19 +126,24 @@ func slowTask(f *figures) *report.Advice {
 	if f.slowest.worker != "" {
 		place, machine = " on worker "+f.slowest.worker, ", and at what else ran on that machine"
 	}
+	culprit := "the stage's operators do"
+	if o, ok := a.operators[int(f.slowest.busiest)]; ok {
+		culprit = named(&o) + " does"
+	}
 	return say("task", f.ID, f.lag(), "Task %d of stage %d%s %s, though it has not read much more than the others, whose median is %s. "+
-		"Look at what your functions do with its records%s.", f.slowest.task, f.ID, place, f.took(), duration(f.medianTime), machine)
+		"Look at what %s with its records%s.", f.slowest.task, f.ID, place, f.took(), duration(f.medianTime), culprit, machine)
 }
 
 // fewTasks finds a stage that leaves cores idle.
 func (a *analysis) fewTasks(f *figures, cores int) *report.Advice {
 	tasks := f.plan.Tasks
-	if tasks == 0 || 2*tasks > cores || min(f.elapsed, max(f.sum.time-f.sum.wait, f.most)) < max(2*matters*a.total, 2*noise) {
+	if tasks == 0 || 2*tasks > cores || min(f.elapsed, max(f.sum.busy(), f.most)) < max(2*matters*a.total, 2*noise) {
 		return nil
 	}
-	repartition := fmt.Sprintf(". If its functions are slow, put Repartition(records, %d) before them", 2*cores)
-	if slices.ContainsFunc(f.Writes, func(id int) bool { return a.operators[id].Op == "Repartition" }) {
-		repartition = ""
+	repartition := ""
+	hasOne := slices.ContainsFunc(f.Writes, func(id int) bool { return a.operators[id].Op == "Repartition" })
+	if slow := a.dividable(f); slow != "" && !hasOne {
+		repartition = fmt.Sprintf(". To divide the work of %s, put Repartition(records, %d) before it", slow, 2*cores)
 	}
 	remedy := "It reads few bytes, or few keys" + repartition + ". If you have set --partitions, raise it or leave it out"
 	switch whole := f.plan.Whole; {
@@ -163,7 +168,7 @@ func (a *analysis) slowWorker(f *figures) *report.Advice {
 	times := map[string][]float64{}
 	for _, t := range f.attempts {
 		if t.worker != "" && (t.outcome == journal.OK || t.outcome == journal.Stopped && a.began(t) < t.began()+noise) {
-			times[t.worker] = append(times[t.worker], t.busy()/f.relativeInput(t))
+			times[t.worker] = append(times[t.worker], (t.time-t.wait)/f.relativeInput(t)) // too few cores count
 		}
 	}
 	if len(times) < 2 {

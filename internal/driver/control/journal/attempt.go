@@ -19,7 +19,7 @@ type Attempt struct {
 	Start         int64  // when it was ordered, after the submission of the job
 	Time          int64  // until it ended
 	Outcome       string
-	Wait          int64 // part of Time, as are the next three; the operators took the rest
+	Wait          int64 // part of Time, as are the next three and Paused; the operators took the rest
 	Read          int64
 	Spill         int64
 	Write         int64
@@ -32,6 +32,8 @@ type Attempt struct {
 	PeakBytes     int64
 	Error         string          // missing or empty unless it failed
 	Calls         plan.CallCounts // missing if they are zero
+	Paused        int64           // may be missing if it is zero
+	OperatorTimes map[int]int64   // by node; missing if none was measured
 	Undone        bool            // its output was lost later, and the task ran again; not in the line
 }
 
@@ -39,6 +41,7 @@ type Attempt struct {
 var columns = [...]string{
 	"stage", "task", "run", "worker", "start", "time", "outcome", "wait", "read", "spill", "write",
 	"rows_in", "bytes_in", "rows_out", "bytes_out", "shuffled_bytes", "spilled_bytes", "peak_bytes", "error", "calls",
+	"paused", "operator_times",
 }
 
 // The outcomes of attempts.
@@ -61,7 +64,12 @@ func (w *Writer) attempts(dst []byte, c state.Command, changed bool, err error) 
 		switch {
 		case changed && err == nil: // a commit may make its own task run again
 			w.count(&c.Result)
-			return w.attempt(c.Attempt, c.Worker, c.Ordered, c.At, &c.Result.Metrics).append(dst, OK, "")
+			a := w.attempt(c.Attempt, c.Worker, c.Ordered, c.At, &c.Result.Metrics)
+			a.OperatorTimes = map[int]int64{}
+			for _, t := range c.Result.OperatorTimes {
+				a.OperatorTimes[t.Node] = t.Nanos / 1000
+			}
+			return a.append(dst, OK, "")
 		case fenced(err):
 			return w.attempt(c.Attempt, c.Worker, c.Ordered, c.At, &c.Result.Metrics).append(dst, Stopped, "")
 		}
@@ -115,7 +123,7 @@ func (w *Writer) attempt(id state.AttemptID, worker string, ordered, at time.Tim
 		Stage: id.Stage, Task: id.Task, Run: fmt.Sprintf("%d.%d.%d", id.StageAttempt, id.Term, id.Number), Worker: worker,
 		Start: w.at(at.Add(-took)), Time: took.Microseconds(), Read: m.ReadNanos / 1000, Spill: m.SpillWaitNanos / 1000, Write: m.WriteNanos / 1000,
 		RowsIn: m.RowsIn, BytesIn: m.BytesIn, RowsOut: m.RowsOut, BytesOut: m.BytesOut, ShuffledBytes: m.ShuffleBytes, SpilledBytes: m.SpilledBytes,
-		PeakBytes: m.PeakBytes, Calls: m.Calls,
+		PeakBytes: m.PeakBytes, Calls: m.Calls, Paused: m.PausedNanos / 1000,
 	}
 	if m.RunNanos > 0 {
 		a.Wait = a.Time - (m.RunNanos-m.WaitNanos)/1000 // includes the time until the worker began with it
@@ -140,12 +148,21 @@ func (a *Attempt) append(dst []byte, outcome, message string) []byte {
 	numbers(a.Wait, a.Read, a.Spill, a.Write, a.RowsIn, a.BytesIn, a.RowsOut, a.BytesOut, a.ShuffledBytes, a.SpilledBytes, a.PeakBytes)
 	dst = dst[:len(dst)-1]
 	message = truncate.Marked(message, maxError, " …")
+	hasTimes := a.Paused > 0 || len(a.OperatorTimes) > 0
 	hasCalls := a.Calls != plan.CallCounts{}
-	if message != "" || hasCalls {
+	if message != "" || hasCalls || hasTimes {
 		dst = appendJSON(append(dst, ','), message)
 	}
 	if hasCalls {
 		dst = appendJSON(append(dst, ','), a.Calls)
+	} else if hasTimes {
+		dst = append(dst, ",null"...)
+	}
+	if hasTimes {
+		dst = strconv.AppendInt(append(dst, ','), a.Paused, 10)
+	}
+	if len(a.OperatorTimes) > 0 {
+		dst = appendJSON(append(dst, ','), a.OperatorTimes)
 	}
 	return append(dst, "]\n"...)
 }

@@ -2,6 +2,7 @@ package journal
 
 import (
 	"bytes"
+	"reflect"
 	"testing"
 	"time"
 
@@ -40,7 +41,7 @@ func TestUnfinished(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := Attempt{Task: 1, Run: "0.1.2", Worker: "w1", Time: 1e6, Outcome: Unfinished, RowsIn: 7, Calls: calls}
-	if len(r.Attempts) != 2 || r.Attempts[0].Outcome != Failed || r.Attempts[1] != want {
+	if len(r.Attempts) != 2 || r.Attempts[0].Outcome != Failed || !reflect.DeepEqual(r.Attempts[1], want) {
 		t.Errorf("the attempts are %+v", r.Attempts)
 	}
 }

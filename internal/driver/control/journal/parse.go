@@ -61,6 +61,7 @@ func (a *Attempt) values() [len(columns)]any {
 	return [...]any{
 		&a.Stage, &a.Task, &a.Run, &a.Worker, &a.Start, &a.Time, &a.Outcome, &a.Wait, &a.Read, &a.Spill, &a.Write,
 		&a.RowsIn, &a.BytesIn, &a.RowsOut, &a.BytesOut, &a.ShuffledBytes, &a.SpilledBytes, &a.PeakBytes, &a.Error, &a.Calls,
+		&a.Paused, &a.OperatorTimes,
 	}
 }
 
@@ -71,7 +72,7 @@ func (a *Attempt) parse(line []byte) error {
 	return json.Unmarshal(line, new(values[:]))
 }
 
-// parsePlain is a faster parse for lines with only numbers and names, which nearly all are. It returns false for other lines.
+// parsePlain is a faster parse for lines without an error or calls, which nearly all are. It returns false for other lines.
 func (a *Attempt) parsePlain(line []byte) bool {
 	rest, more := bytes.CutSuffix(line[1:], []byte("]"))
 	if !more {
@@ -80,6 +81,9 @@ func (a *Attempt) parsePlain(line []byte) bool {
 	for _, value := range a.values() {
 		var text []byte
 		var err error
+		if times, isLast := value.(*map[int]int64); isLast {
+			return json.Unmarshal(rest, times) == nil
+		}
 		text, rest, more = bytes.Cut(rest, []byte(","))
 		switch v := value.(type) {
 		case *int:
@@ -92,7 +96,9 @@ func (a *Attempt) parsePlain(line []byte) bool {
 			}
 			*v = string(text[1 : len(text)-1])
 		default:
-			return false
+			if string(text) != "null" {
+				return false
+			}
 		}
 		if err != nil || !more {
 			return err == nil

@@ -2,6 +2,7 @@ package journal
 
 import (
 	"encoding/json"
+	"reflect"
 	"testing"
 )
 
@@ -11,13 +12,13 @@ func FuzzParsePlain(f *testing.F) {
 	if !new(Attempt).parsePlain([]byte("[" + values + "]")) {
 		f.Fatal("an ordinary line takes the slow path")
 	}
-	for _, end := range []string{`]`, `,"a, b"]`, `,"a\nb"]`, `,"",{"done":1}]`, `.5]`, ``} {
+	for _, end := range []string{`]`, `,"a, b"]`, `,"a\nb"]`, `,"",{"done":1}]`, `,"",null,5,{"1":2,"3":4}]`, `.5]`, ``} {
 		f.Add(values + end)
 	}
 	f.Fuzz(func(t *testing.T, rest string) {
 		var fast, slow Attempt
 		if line := []byte("[" + rest); fast.parsePlain(line) && json.Valid(line) {
-			if err := slow.parse(line); err != nil || fast != slow {
+			if err := slow.parse(line); err != nil || !reflect.DeepEqual(fast, slow) {
 				t.Errorf("got %+v, want %+v, %v", fast, slow, err)
 			}
 		}
