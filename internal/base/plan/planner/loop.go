@@ -25,6 +25,23 @@ func (sc *scaler) reshapesLoop(node int) bool {
 	return sc.refines(node) && !sc.beforeCheckpoint[node]
 }
 
+// repeats reports whether a stage runs in each round of a loop that is reshaped.
+func (sc *scaler) repeats(s *plan.Stage) bool {
+	return sc.reshapesLoop(s.Root) && plan.HeadAmong(sc.heads, s.Reads(sc.Graph)) != 0
+}
+
+// foldingOfRound adapts the assumed sizes of keys and accumulators to the Round. They were chosen for the Parts, and
+// would divide a state of a few keys, such as the centres of clusters.
+func (s *Scale) foldingOfRound(f plan.Folding, hasSmallInput bool) plan.Folding {
+	times := max(s.Parts.SingleBytes/max(s.Round.SingleBytes, 1), 1)
+	f.KeyBytes /= times
+	f.GrowingBytes /= times
+	if hasSmallInput {
+		f.GrowingBytes = 0
+	}
+	return f
+}
+
 // addLoopLookup adds the lookup variant of a join in a loop, and reports whether it did. Estimates say little there,
 // because the state counts as large as all that the loop reads. A constant input is the better one to look up, as it is
 // sent and indexed only once. So is an aggregate that updates the state, which then stays where it is.
@@ -71,7 +88,7 @@ func (sc *scaler) lengthenLoopTasks(stages []plan.Stage) {
 		if !spreads || s.Pass > 0 || !all(s.Outputs, combines) {
 			continue
 		}
-		slots := max(sc.tasks/sc.rules.Scale.TasksPerSlot, 1)
+		slots := sc.slots()
 		if rule.GroupBytes = loopTaskBytes; rule.Kind == plan.CoalescedPartitions {
 			rule.Tasks = slots
 		} else {
@@ -81,12 +98,8 @@ func (sc *scaler) lengthenLoopTasks(stages []plan.Stage) {
 	}
 }
 
-// passesStateOn reports whether an output is the next state of a loop, and comes from the current one or from a join.
-// Even a small state then needs several partitions, because a lookup may multiply its records in the next round.
-func (sc *scaler) passesStateOn(root, out *plan.Node) bool {
-	if !out.Forwards() || !sc.reshapesLoop(out.ID) {
-		return false
-	}
-	_, isNext := plan.LoopEnds(sc.Graph)[out.ID]
-	return isNext && (root.Loop != nil || root.Order == plan.LosesOrder)
+// feedsRounds reports whether the rounds of a loop that is reshaped read an output in the runs of its root: as their
+// state, or as a constant input.
+func (sc *scaler) feedsRounds(root, out *plan.Node) bool {
+	return out.Forwards() && out.Checkpoint == nil && sc.reshapesLoop(root.ID)
 }

@@ -37,8 +37,8 @@ func TestRoundOfPageRank(t *testing.T) {
 		bytes int64    // of each exchange
 		want  []string // the stages of a round: root, outputs and tasks
 	}{
-		{3 << 20, []string{"2 [6] 2", "6 [8] 1", "2 [10 11] 5"}},
-		{60 << 20, []string{"2 [4] 4", "5 [6] 2", "6 [8] 1", "2 [7] 32", "9 [10 11] 4"}},
+		{3 << 20, []string{"2 [6] 2", "6 [8] 1", "2 [10 11] 2"}},
+		{60 << 20, []string{"2 [4] 4", "5 [6] 2", "6 [8] 1", "2 [7] 32", "9 [10 11] 8"}},
 	} {
 		p, tasks, err := runAll(&scaled, jobOf(t, pageRank+"write out"), model{bytes: c.bytes, keys: 100})
 		if err != nil {
@@ -84,6 +84,35 @@ last | write out`
 		}
 		if got := strings.Join(got, " "); got != c.want {
 			t.Errorf("%s:\n%s, want\n%s", c.job, got, c.want)
+		}
+	}
+}
+
+func TestSmallRoundsUseAllSlots(t *testing.T) {
+	const job = `state = read state | iterate
+new = state | Send | shuffle combine
+last = new | next
+new | done
+last | `
+	for _, c := range []struct {
+		after string
+		bytes int64
+		keys  int
+		want  []int // the tasks of the first stages
+	}{
+		{"write out", 32 << 10, 100, []int{1, 1, 1}},
+		{"write out", 1 << 20, 50_000, []int{16, 2, 2}},
+		{"checkpoint x | write out", 1 << 20, 50_000, []int{1, 1, 1}},
+	} {
+		j := withCheckpoints(jobOf(t, job+c.after))
+		j.Facts.Splits[0] = oneFile(c.bytes)
+		j.Facts.Splits[0][0].Files[0].Divisible = true
+		_, tasks, err := runAll(&scaled, j, model{bytes: c.bytes, keys: c.keys})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := []int{len(tasks[0]), len(tasks[1]), len(tasks[2])}; !slices.Equal(got, c.want) {
+			t.Errorf("%s, %d bytes: %v tasks, want %v", c.after, c.bytes, got, c.want)
 		}
 	}
 }

@@ -56,7 +56,7 @@ type Rules struct {
 }
 
 // unnamedRules is the hash of the rules whose checkpoints are stored without an ID.
-const unnamedRules = "242f96225725863e"
+const unnamedRules = "c6aac53f34900e2f"
 
 // ID identifies the rules that can affect which task gets a record. It is part of the layout of checkpoints, so a job
 // that resumes under other rules computes them again: see Reuse.Layout.

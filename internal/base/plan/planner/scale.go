@@ -26,6 +26,8 @@ type Scale struct {
 	// Inner replaces Parts for runs that make no files, unless functions of the job follow. InnerCopies replaces Folding.Copies in both cases.
 	Inner       plan.Grain
 	InnerCopies int64
+	// Round replaces Parts and Inner for what each round of a loop reads. All rounds together are much work even if it is small.
+	Round plan.Grain
 	// MinTaskBytes replaces Parts.MinBytes for the other slices and runs that make no files. Each file of a source counts FileBytes more than its size.
 	MinTaskBytes, FileBytes int64
 	// TasksPerSlot is how many tasks a stage should have for each slot. If the slots are unknown, there are AssumedSlots.
@@ -52,6 +54,7 @@ type scaler struct {
 	beforePieces []bool
 	// beforeCheckpoint says by node whether it leads to a checkpoint.
 	beforeCheckpoint []bool
+	heads            []int // see plan.LoopHeads
 
 	joinOrders []*joinOrder          // which Graph has already
 	taskRules  map[int]plan.TaskRule // by stage, unless Rules.taskRule applies; divide sets it
@@ -67,6 +70,7 @@ func (r *Rules) newScaler(j Job, upstream []int64, stored []int) *scaler {
 		sc.refined, sc.shown = refinedNodes(j.Graph, stored), shownOrder(j.Graph, j.Quarantines)
 		sc.beforeCheckpoint = leadsTo(j.Graph, func(n *plan.Node) bool { return n.Checkpoint != nil })
 		sc.beforePieces = leadsTo(j.Graph, func(n *plan.Node) bool { return n.Checkpoint != nil || n.Loop != nil })
+		sc.heads = plan.LoopHeads(j.Graph)
 	}
 	return sc
 }
@@ -79,6 +83,8 @@ func (sc *scaler) unscaled() *scaler {
 func (sc *scaler) scales() bool { return sc.refined != nil }
 
 func (sc *scaler) refines(node int) bool { return sc.scales() && sc.refined[node] }
+
+func (sc *scaler) slots() int { return max(sc.tasks/sc.rules.Scale.TasksPerSlot, 1) }
 
 // adapts reports whether the partitions of an exchange are coalesced by their sizes. Root is the exchange, or its join.
 func (sc *scaler) adapts(root int, x *plan.Shuffle) bool {
@@ -151,6 +157,9 @@ func (sc *scaler) slice(base plan.TaskRule, root int, w work, parts plan.Grain) 
 		return rule, ""
 	}
 	tasks := parts.Of(bytes, sc.rules.MaxAutoPartitions)
+	if w.onlyFeedsRounds() {
+		tasks = max(tasks, scale.Round.Of(bytes, scale.Round.Count))
+	}
 	losesSlices := sc.Quarantines && n.Source.Cut == plan.CutBlocks && !n.ReadsTable() // a damaged block costs the slice that has it
 	if grain = fmt.Sprint(tasks, " slices"); !w.showsCuts && !losesSlices {
 		for _, split := range sc.Facts.Splits[root] {
@@ -176,8 +185,12 @@ func (sc *scaler) coalesce(
 	n, upstream := &g.Nodes[s.Inputs(g)[0]], sc.upstream[s.Root]
 	// Few records can be a lot of work for functions. With a small input, the fixed costs of more tasks would matter more often.
 	small, least := upstream <= scale.Parts.SingleBytes, scale.MinTaskBytes
-	if w.calls && !small {
+	repeats := sc.repeats(s)
+	switch {
+	case w.calls && !small:
 		least = 1
+	case repeats:
+		least = scale.Round.SingleBytes
 	}
 	if !sc.adapts(s.Root, n.Exchange) || n.Checkpoint != nil && repartitions(g, stages, n.ID) {
 		if w.calls && !small && !w.showsTasks {
@@ -189,6 +202,9 @@ func (sc *scaler) coalesce(
 	if root := &g.Nodes[s.Root]; root.Kind == plan.Join && !w.checkpoints { // a piece is that of whole partitions
 		rule.Striped, rule.StripeBytes = [2]bool{slices.Contains(root.Lookup, 1), slices.Contains(root.Lookup, 0)}, scale.StripeBytes
 	}
+	if repeats { // each round pays for the tasks, so a slot gets a second one only if they are large
+		rule.Tasks, rule.GroupBytes = sc.slots(), r.PartitionBytes/int64(scale.TasksPerSlot)
+	}
 	if !sc.shown[s.Root] {
 		rule.Runs = plan.Grain{Count: sc.tasks, MinBytes: least, MaxBytes: scale.Inner.MaxBytes}
 		return rule, "any runs"
@@ -197,9 +213,14 @@ func (sc *scaler) coalesce(
 		rule.FewRuns = parts.Count
 	}
 	copies := scale.Folding.Copies
+	dividesRound := w.onlyFeedsRounds() || repeats && (small || n.Forwards())
 	switch {
 	case w.directories: // each file takes time, and a run may have only so many
 		rule.Runs.SingleBytes, rule.Runs.MinBytes = 0, scale.FileBytes
+	case dividesRound && w.showsTasks: // each run is a task
+		rule.Runs = scale.Inner
+	case dividesRound:
+		rule.Runs = scale.Round
 	case small: // such a job has one part, in the order of its keys, unless its functions make much more
 		rule.Runs.SingleBytes = max(rule.Runs.SingleBytes, r.PartitionBytes)
 	case w.files || n.Optional(): // small files cost their readers time, and kept records only pass on to their sort
@@ -216,6 +237,9 @@ func (sc *scaler) coalesce(
 		rule.Folding.Copies, rule.Folding.InputBytes = max(copies, upstream/scale.CopyBytes), upstream
 		if !w.calls || small {
 			rule.Folding.KeyBytes = 0
+		}
+		if dividesRound {
+			rule.Folding = scale.foldingOfRound(rule.Folding, small)
 		}
 	}
 	return rule, fmt.Sprint("runs ", rule.Runs, rule.Folding)

@@ -13,9 +13,13 @@ type work struct {
 	files       bool // each run makes a file
 	directories bool // they write a file for each directory, whatever the runs
 	checkpoints bool // they write a checkpoint
+	rounds      bool // each run makes a partition that the rounds of a loop read
 	showsCuts   bool // an output can show where the slices of a source end
 	showsTasks  bool // it can also show which runs share a task
 }
+
+// onlyFeedsRounds reports whether the work may be divided as suits a loop, because that makes no more files.
+func (w work) onlyFeedsRounds() bool { return w.rounds && !w.files && !w.directories }
 
 // addWork returns w with the work of another stage. For shownTasks, see the method of that name.
 func (sc *scaler) addWork(w work, s *plan.Stage, shownTasks map[int]bool) work {
@@ -30,8 +34,8 @@ func (sc *scaler) addWork(w work, s *plan.Stage, shownTasks map[int]bool) work {
 			w.directories = true
 		case n.WritesFiles() || n.Keeps():
 			w.stores, w.files = true, true
-		case sc.passesStateOn(root, n):
-			w.stores = true
+		case sc.feedsRounds(root, n):
+			w.stores, w.rounds = true, true
 		case n.Forwards() || n.Optional():
 			w.stores, w.files, w.checkpoints = true, w.files || !n.Optional(), w.checkpoints || n.Checkpoint != nil
 		case n.Kind == plan.Exchange && slices.Contains(s.Outputs, id):
