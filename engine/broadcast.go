@@ -3,7 +3,6 @@ package engine
 import (
 	"iter"
 	"reflect"
-	"unsafe"
 
 	"fletch/engine/exec"
 	"fletch/internal/base/data/clone"
@@ -16,12 +15,7 @@ import (
 // All calls in a task get the same slice.
 // The job fails if f changes it. f may keep and yield its records. Small may be computed from in.
 func Broadcast[T, B, U any](in Dataset[T], small Dataset[B], f func(rec T, small []B) iter.Seq[U]) Dataset[U] {
-	expander := func(all func() exec.Records) exec.Expander {
-		return exec.Sequences(func(rec T) iter.Seq[U] {
-			small := all()
-			return f(rec, unsafe.Slice((*B)(small.First), small.Len))
-		})
-	}
+	expander := func(all func() exec.Records) exec.Expander { return exec.SequencesWith(f, all) }
 	return Dataset[U]{d: in.d.broadcast(reflect.TypeFor[U](), small.d, reflect.TypeFor[B](), f != nil, expander)}
 }
 

@@ -52,6 +52,25 @@ func Sequences[T, U any](f func(T) iter.Seq[U]) Expander {
 	}
 }
 
+// SequencesWith is Sequences for a function that also gets all records of a side input.
+//
+//go:noinline
+func SequencesWith[T, B, U any](f func(T, []B) iter.Seq[U], all func() Records) Expander {
+	return func(feed *Feed) func(unsafe.Pointer) {
+		yield := Yielding[U](feed)
+		var small []B
+		return func(rec unsafe.Pointer) {
+			if small == nil {
+				records := all()
+				small = unsafe.Slice((*B)(records.First), records.Len)
+			}
+			if elements := f(*(*T)(rec), small); elements != nil {
+				elements(yield)
+			}
+		}
+	}
+}
+
 // FlatMap returns the stream that feeds the results of a function for each record to another stream. The function gets a callback with the
 // given name.
 func FlatMap(t *Task, node int, name string, from, typ *Type, f Expander, to Stream) Stream {

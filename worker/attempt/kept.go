@@ -3,6 +3,7 @@ package attempt
 import (
 	"slices"
 
+	"fletch/engine/exec"
 	"fletch/internal/base/plan"
 	"fletch/shuffle"
 )
@@ -53,6 +54,21 @@ func (j *Job) leaveLoop(kept *sharedState) {
 	j.shared.Lock()
 	defer j.shared.Unlock()
 	kept.leave()
+}
+
+// readRoot is read for an input of the stage's root. The process keeps the batches if each round reads them.
+func (r *run) readRoot(exchange int, producers []shuffle.Producer, span plan.Run) *blockSource {
+	src := r.read(r.coroutine, exchange, producers, span.Lo, span.Hi)
+	if r.job.isConstant(exchange, r.stage.Loop) {
+		src.replay = exec.NewReplay(r.task, exchange, span.Lo, span.Hi)
+	}
+	return src
+}
+
+// isConstant reports whether all rounds of a loop read the same blocks of an exchange. It is false outside loops.
+func (j *Job) isConstant(exchange, loop int) bool {
+	writesInRounds := func(s plan.Stage) bool { return s.Loop == loop && slices.Contains(s.Outputs, exchange) }
+	return loop != 0 && exchange != loop && !slices.ContainsFunc(j.Stages, writesInRounds)
 }
 
 // fetches reports whether the attempt reads blocks of other workers.

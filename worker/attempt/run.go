@@ -229,7 +229,7 @@ func (r *run) openPartitions(exchanges []int, span plan.Run) (srcs []exec.Source
 	}
 	for i, exchange := range exchanges {
 		producers := plan.Striped(&r.spec.Task, i, r.spec.Producers[exchange])
-		srcs = append(srcs, r.read(r.coroutine, exchange, producers, span.Lo, span.Hi))
+		srcs = append(srcs, r.readRoot(exchange, producers, span))
 	}
 	return srcs, nil
 }

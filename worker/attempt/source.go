@@ -5,6 +5,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"fletch/engine/exec"
 	"fletch/internal/base/data/batch"
 	"fletch/internal/base/data/budget"
 	"fletch/internal/base/plan"
@@ -17,6 +18,7 @@ type blockSource struct {
 		Next() (arrow.Record, error)
 		Close() error
 	}
+	replay    *exec.Replay  // nil unless the rounds of a loop read the same blocks
 	share     *budget.Share // it includes the Reader's memory
 	extra     int64         // of that memory, what exceeds shuffle.ReadBytes
 	partition int           // the first one
@@ -25,8 +27,12 @@ type blockSource struct {
 	bytes     int64         // of all batches
 }
 
-func (s *blockSource) Next() (arrow.Record, error) {
-	rec, err := s.Reader.Next()
+func (s *blockSource) Next() (rec arrow.Record, err error) {
+	if s.replay != nil {
+		rec, err = s.replay.Next(s.Reader.Next)
+	} else {
+		rec, err = s.Reader.Next()
+	}
 	if r, ok := s.Reader.(*shuffle.Reader); ok && s.share != nil {
 		extra := max(0, r.Bytes()-shuffle.ReadBytes)
 		s.share.Must(max(0, extra-s.extra))
@@ -47,6 +53,9 @@ func (s *blockSource) Close() error {
 	if s.share != nil {
 		s.share.Give(shuffle.ReadBytes + s.extra)
 		s.share = nil
+	}
+	if s.replay != nil {
+		s.replay.Close()
 	}
 	return s.Reader.Close()
 }
@@ -75,7 +84,7 @@ func (r *run) newRunsSource(exchange int, runs []plan.Run) *runsSource {
 func (s *runsSource) open() {
 	r, next := s.run, s.left[0]
 	s.left, r.task.Ordinal, r.task.Origin, r.task.OrdinalEnd = s.left[1:], next.Lo, next.Lo, next.Hi
-	s.blockSource = r.read(r.coroutine, s.exchange, r.spec.Producers[s.exchange], next.Lo, next.Hi)
+	s.blockSource = r.readRoot(s.exchange, r.spec.Producers[s.exchange], next)
 }
 
 func (s *runsSource) NextRun() (bool, error) {

@@ -2,14 +2,10 @@ package join
 
 import (
 	"sync"
-	"unique"
 
+	"fletch/engine/exec"
 	"fletch/internal/base/data/budget"
 )
-
-// idleRounds is for how many rounds a table stays without being used. Its task may have moved to another worker, or
-// its partitions to other tasks.
-const idleRounds = 2
 
 // keptTables holds the tables of constant inputs that a process keeps for the next rounds of a loop. Their users take
 // them out, so all that it holds are idle, and can be evicted. All methods may be called from any goroutine.
@@ -17,16 +13,10 @@ type keptTables struct {
 	mu struct {
 		sync.Mutex
 		round  int // of the latest visit
-		tables map[keptID]*keptTable
+		tables map[exec.KeptID]*keptTable
 		shared map[tableID]*sharedTable
 		closed bool
 	}
-}
-
-// keptID identifies the records of a table: the partitions lo to hi-1, as some attempts have written them.
-type keptID struct {
-	node, lo, hi int
-	writers      unique.Handle[string]
 }
 
 // keptTable is what a process knows about some partitions that it has joined.
@@ -46,13 +36,13 @@ func (x *keptTable) drop() {
 }
 
 // visit takes out the table if it is kept, or says whether the caller should build it. That is tried only once.
-func (k *keptTables) visit(id keptID, round int) (table *joinTable, memory *budget.Common, builds bool) {
+func (k *keptTables) visit(id exec.KeptID, round int) (table *joinTable, memory *budget.Common, builds bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if round != k.mu.round {
 		k.mu.round = round
 		for id, x := range k.mu.tables {
-			if x.round < round-1-idleRounds {
+			if x.round < round-1-exec.IdleRounds {
 				x.drop()
 				delete(k.mu.tables, id)
 			}
@@ -61,7 +51,7 @@ func (k *keptTables) visit(id keptID, round int) (table *joinTable, memory *budg
 	x := k.mu.tables[id]
 	if x == nil {
 		if k.mu.tables == nil {
-			k.mu.tables = map[keptID]*keptTable{}
+			k.mu.tables = map[exec.KeptID]*keptTable{}
 		}
 		k.mu.tables[id] = &keptTable{round: round}
 		return nil, nil, false
@@ -73,7 +63,7 @@ func (k *keptTables) visit(id keptID, round int) (table *joinTable, memory *budg
 }
 
 // miss notes what a table would have saved.
-func (k *keptTables) miss(id keptID, saving float64) {
+func (k *keptTables) miss(id exec.KeptID, saving float64) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if x := k.mu.tables[id]; x != nil {
@@ -82,7 +72,7 @@ func (k *keptTables) miss(id keptID, saving float64) {
 }
 
 // keep takes over a table and its memory.
-func (k *keptTables) keep(id keptID, table *joinTable, memory *budget.Common) {
+func (k *keptTables) keep(id exec.KeptID, table *joinTable, memory *budget.Common) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if x := k.mu.tables[id]; x != nil && x.table == nil {
@@ -142,16 +132,22 @@ func (k *keptTables) Close() {
 	k.evict()
 }
 
-// evicting is common memory for a table that a stage needs now. Kept tables give way to it.
+// evicting is common memory for a table. If there is too little, it calls evict, and tries again.
 type evicting struct {
 	*budget.Common
-	kept *keptTables
+	evict func()
 }
 
 func (m evicting) Take(bytes int64) bool {
 	if m.Common.Take(bytes) {
 		return true
 	}
-	m.kept.evict()
+	m.evict()
 	return m.Common.Take(bytes)
+}
+
+// evictAll makes all that the process keeps for a loop give way to a table that a stage needs now.
+func evictAll(kept *exec.State) {
+	exec.StateOf[exec.KeptBatches](kept).Close()
+	exec.StateOf[keptTables](kept).evict()
 }

@@ -22,14 +22,15 @@ const (
 func (j *Operator) runInLoop(t *exec.Task, side int, srcs [2]exec.Source, to exec.Stream) error {
 	tables := exec.StateOf[keptTables](t.Kept)
 	writers := t.Writers(t.Program()[j.Node].Inputs[side])
-	id := keptID{node: j.Node, lo: t.Ordinal, hi: t.OrdinalEnd, writers: unique.Make(writers)}
+	id := exec.KeptID{Node: j.Node, Lo: t.Ordinal, Hi: t.OrdinalEnd, Writers: unique.Make(writers)}
 	table, memory, builds := tables.visit(id, t.Rounds)
 	if table != nil {
 		t.CountRows(int(table.rows))
 	}
 	if builds {
 		memory = t.Share.Pool().NewCache()
-		in := &joinInput{task: t, memory: memory, src: srcs[side], kept: true}
+		beforeBatches := evicting{memory, exec.StateOf[exec.KeptBatches](t.Kept).Close}
+		in := &joinInput{task: t, memory: beforeBatches, src: srcs[side], kept: true}
 		defer in.release()
 		err := in.fillAll()
 		if err == nil {

@@ -87,7 +87,7 @@ func TestKeptTableIsReplaced(t *testing.T) {
 	var used []int64
 	for attempt := range 4 {
 		l.joinInputs, l.writers = newJoinInputs(t, r, 500, 500, 500), fmt.Sprint(attempt)
-		l.run(t, idleRounds+2)
+		l.run(t, exec.IdleRounds+2)
 		used = append(used, l.pool.Used())
 	}
 	if slices.Max(used) >= 2*slices.Min(used) {

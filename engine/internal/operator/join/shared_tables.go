@@ -112,7 +112,8 @@ func (s *sharedTables) lead(t *exec.Task, id tableID, x *sharedTable, build buil
 	}()
 	var memory inputMemory = x.memory
 	if t.Kept != nil {
-		memory = evicting{x.memory, exec.StateOf[keptTables](t.Kept)}
+		kept := t.Kept
+		memory = evicting{x.memory, func() { evictAll(kept) }}
 	}
 	table, err := build(t, x.crew, memory)
 	switch {
