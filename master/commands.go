@@ -10,6 +10,7 @@ import (
 	"fletch/internal/base/coord/backoff"
 	"fletch/internal/base/diag/failpoint"
 	"fletch/internal/cluster/api"
+	"fletch/internal/driver/control/planlog"
 	"fletch/master/internal/replica"
 	"fletch/master/lead"
 	"fletch/master/state"
@@ -27,18 +28,26 @@ type proposal struct {
 	then    lead.Then // called on the loop
 }
 
-// flush applies the waiting proposals as one batch.
-func (l *leader) flush() {
+func commandsOf(batch []proposal) []state.Command {
+	commands := make([]state.Command, len(batch))
+	for i, p := range batch {
+		commands[i] = p.command
+	}
+	return commands
+}
+
+// flush applies the waiting proposals as one batch, or returns when they are due.
+func (l *leader) flush(now time.Time) (due time.Time) {
 	if l.applying || len(l.queue) == 0 {
-		return
+		return time.Time{}
+	}
+	if due = l.lead.PrepareBatch(now, planlog.New(), commandsOf(l.queue)); !due.IsZero() {
+		return due
 	}
 	batch := l.queue
 	l.queue, l.applying = nil, true
 	l.work.Go(func() {
-		commands := make([]state.Command, len(batch))
-		for i, p := range batch {
-			commands[i] = p.command
-		}
+		commands := commandsOf(batch)
 		pass[state.Published](commands, failpoint.MasterPublished)
 		failpoint.Pass(failpoint.MasterApplying)
 		began := time.Now()
@@ -51,6 +60,7 @@ func (l *leader) flush() {
 		}
 		l.post(func() { l.finishBatch(batch, outcomes) })
 	})
+	return time.Time{}
 }
 
 // pass passes a failpoint if there is a command of type C.

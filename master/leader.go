@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"fletch/master/lead"
+	"fletch/master/schedule"
 	"fletch/master/state"
 )
 
@@ -102,7 +103,8 @@ func (l *leader) loop() {
 func (l *leader) advance() <-chan time.Time {
 	now := time.Now()
 	wake := l.lead.Advance(now)
-	if l.flush(); l.lead.Informed() {
+	wake = schedule.Earlier(wake, l.flush(now))
+	if l.lead.Informed() {
 		l.inform.Do(func() { close(l.informed) })
 	}
 	l.metrics.workers.Set(float64(l.lead.Connected()))

@@ -28,7 +28,8 @@ import (
 type Host interface {
 	// Read calls f with the replicated state. The snapshots that f takes from it may be kept.
 	Read(f func(*state.Machine))
-	// Propose asks for a command to be applied. Commands are applied in the order in which they were proposed.
+	// Propose asks for a command to be applied. Commands are applied in the order in which they were proposed, and in
+	// batches: see PrepareBatch.
 	Propose(c state.Command, then Then)
 	// Plan calls work, which may take long, on any goroutine, and passes on its command. Work uses only snapshots.
 	Plan(work func(p *planlog.Planner, now time.Time) state.Command, then func(now time.Time, c state.Command))

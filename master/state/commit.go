@@ -30,6 +30,14 @@ func (c Commit) apply(m *Machine) (Outcome, error) {
 	return m.change(c.Attempt.Job, func(j *Job) (*Job, error) { return c.change(j, m.workers) })
 }
 
+// Foresee returns the snapshot that a job will have if these commits are the next commands. It changes nothing.
+func (m *Machine) Foresee(j *Job, commits []Commit) *Job {
+	for _, c := range commits {
+		j, _ = c.change(j, m.workers) //nolint:errcheck // like Apply, it keeps what a refused commit returns
+	}
+	return j
+}
+
 func (c Commit) change(j *Job, ws workers) (*Job, error) {
 	t := j.task(c.Attempt)
 	// A worker repeats its report to a new leader. Refusing the winner would make it discard blocks that the job counts on.

@@ -211,6 +211,14 @@ func (j *Job) Facts() plan.Facts {
 	return f
 }
 
+// CountSplits returns the number of splits of all sources.
+func (j *Job) CountSplits() (n int) {
+	for _, splits := range j.splits {
+		n += len(splits)
+	}
+	return n
+}
+
 // Plan returns the job's plan. It has no stages while the job is unlisted.
 func (j *Job) Plan() *plan.Plan {
 	p := &plan.Plan{Stages: make([]plan.Spec, len(j.Stages)), Loops: j.LoopSpecs(), Notes: j.Notes, RulesID: j.RulesID}

@@ -9,6 +9,7 @@ import (
 	"fletch/internal/cluster/api"
 	"fletch/internal/driver/control/planlog"
 	"fletch/master/lead"
+	"fletch/master/schedule"
 	"fletch/master/state"
 )
 
@@ -149,7 +150,7 @@ func (r *leaderTerm) soon() {
 func (r *leaderTerm) step() {
 	wake := r.leader.Advance(r.clock())
 	r.world.attemptChecker.stepped(r)
-	r.flush()
+	wake = schedule.Earlier(wake, r.flush())
 	r.wakes++
 	if now := r.wakes; !wake.IsZero() {
 		r.process.after(wake.Sub(r.clock()), func() {
@@ -169,24 +170,32 @@ func (r *leaderTerm) Propose(c state.Command, then lead.Then) {
 	r.queue = append(r.queue, proposal{c, then})
 }
 
-// flush proposes the waiting commands, one batch at a time.
-func (r *leaderTerm) flush() {
-	if r.applying || len(r.queue) == 0 {
-		return
-	}
-	batch := r.queue
-	r.queue, r.applying = nil, true
+func commandsOf(batch []proposal) []state.Command {
 	commands := make([]state.Command, len(batch))
 	for i, p := range batch {
 		commands[i] = p.command
 	}
-	r.world.raft.propose(r.master, r.term, commands, func(outcomes []outcome) {
+	return commands
+}
+
+// flush proposes the waiting commands, one batch at a time, or returns when they are due.
+func (r *leaderTerm) flush() (due time.Time) {
+	if r.applying || len(r.queue) == 0 {
+		return time.Time{}
+	}
+	if due = r.leader.PrepareBatch(r.clock(), r.planner, commandsOf(r.queue)); !due.IsZero() {
+		return due
+	}
+	batch := r.queue
+	r.queue, r.applying = nil, true
+	r.world.raft.propose(r.master, r.term, commandsOf(batch), func(outcomes []outcome) {
 		pause := time.Duration(0)
 		if outcomes[0].unknown {
 			pause = 50 * time.Millisecond
 		}
 		r.later(pause, func() { r.land(batch, outcomes) })
 	})
+	return time.Time{}
 }
 
 // land passes on the outcome of a batch, and proposes again what is undecided.

@@ -18,6 +18,7 @@ const (
 	maxPooledConns   = 3               // to each master
 	rpcsInFlight     = 1               // no pipeline, see below
 	segmentBytes     = 16 << 20        // of the log's files
+	cachedEntries    = 8               // the latest ones, which raft reads again at once to send and to apply them
 )
 
 // With a pipeline, a follower may stop receiving entries while heartbeats still arrive. This happens if it refuses
@@ -110,7 +111,11 @@ func (n *node) start(files *snapshots) (*raft.Raft, error) {
 	if n.replays, err = n.disk.LastIndex(); err != nil {
 		return nil, err
 	}
-	return raft.NewRaft(config, n.machine, raftDisk{n.disk}, raftDisk{n.disk}, raftSnapshots{files, n.disk}, n.transport)
+	cached, err := raft.NewLogCache(cachedEntries, raftDisk{n.disk})
+	if err != nil {
+		return nil, err
+	}
+	return raft.NewRaft(config, n.machine, cached, raftDisk{n.disk}, raftSnapshots{files, n.disk}, n.transport)
 }
 
 // openInbox lets raft receive messages, until the stream is shut down.
