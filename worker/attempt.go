@@ -36,6 +36,9 @@ type attempt struct {
 // isStep reports whether the leader has ordered a step, which is handled like an attempt. The leader limits its time.
 func (t *attempt) isStep() bool { return t.order.GetTask().GetStep() != nil }
 
+// isInLoop reports whether the attempt belongs to a round of a loop.
+func (t *attempt) isInLoop() bool { return len(t.order.GetTask().GetOrders().GetStages()) > 0 }
+
 // start handles the order to start an attempt.
 func (a *agent) start(m *api.StartOrder) {
 	name := m.GetAttempt()
@@ -165,7 +168,7 @@ func (a *agent) ended(c *child, m *api.AttemptEnded) {
 	if m.GetError() != nil {
 		m.Error.Disk = api.Error_UNRELATED // only the agent may excuse a failure, or blame the worker
 	}
-	if len(t.job.attempts) == 1 {
+	if len(t.job.attempts) == 1 && !t.isInLoop() { // another stage follows a loop, whose rounds may be very short
 		a.measure(c)
 	}
 	switch {

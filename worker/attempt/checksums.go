@@ -51,7 +51,8 @@ func (j *Job) checksOf(stage *plan.Stage) []checks.Check {
 func (r *run) beginChecksums(stage *plan.Stage) {
 	r.task.Summers = nil
 	for _, c := range r.job.checksOf(stage) {
-		guardsRerun := !c.Fork && !r.job.OneProcess
+		// In a loop, the readers of a task that runs again repeat only one round. That costs less than hashing all.
+		guardsRerun := !c.Fork && !r.job.OneProcess && stage.Loop == 0
 		if r.task.Search != nil || !c.Stored && !c.Compared && !guardsRerun {
 			continue
 		}

@@ -10,14 +10,8 @@ import (
 	"fletch/internal/base/sys/platform"
 )
 
-// ballastBytes is the size of the ballast: memory that the heap contains and nothing touches, so that it is not
-// resident. The collector counts it as live, and lets the rest of the heap grow by half of it, however small that is.
-// A larger one makes sorts a little faster still, but then jobs with few groups need more memory than in other
-// engines.
-const ballastBytes = 32 << 20
-
 // prepareHeap allocates the ballast, and asks for huge pages for the memory after it.
-func prepareHeap() (ballast []byte) {
+func prepareHeap(ballastBytes int) (ballast []byte) {
 	ballast = make([]byte, ballastBytes)
 	adviseHugePages()
 	runtime.GC()

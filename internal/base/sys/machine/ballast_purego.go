@@ -2,4 +2,4 @@
 
 package machine
 
-func prepareHeap() (ballast []byte) { return []byte{} }
+func prepareHeap(int) (ballast []byte) { return []byte{} }
