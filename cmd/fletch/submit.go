@@ -136,6 +136,7 @@ func (s *submitter) submit(ctx context.Context, c *cli.Context, cluster *client.
 	command.Config = describe.Config{
 		Executable: cmp.Or(job.Describer, job.Program),
 		Path:       job.Plugin,
+		Fits:       job.Fits,
 		Args:       s.Args,
 		Env:        env.process(),
 		Mask:       mask.New(env.secrets),

@@ -39,11 +39,16 @@ func run(code executor.Code, args []string) error {
 	return nil
 }
 
-// check is plugins.Preflight, but does not hash a file that the parent process has verified.
+// check is plugins.Preflight, without what the parent process has checked of the same file.
 func check(path, sha256 string) error {
-	if version, err := plugins.FileVersion(path); err == nil && version == describe.Verified() {
+	verified, fits := describe.Verified()
+	switch version, err := plugins.FileVersion(path); {
+	case err != nil || version != verified:
+		_, err := plugins.Preflight(path, sha256)
+		return err
+	case fits:
+		return nil
+	default:
 		return plugins.Fits(path)
 	}
-	_, err := plugins.Preflight(path, sha256)
-	return err
 }

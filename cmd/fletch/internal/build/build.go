@@ -44,6 +44,8 @@ type Job struct {
 	ProgramSum string
 	// Final says that nothing will change the bytes of the plugin's file, though its name may be removed.
 	Final bool
+	// Fits says that Plugin has passed plugins.Fits in this program. If it is Final, this program has also built it.
+	Fits bool
 }
 
 // Build builds a job. The same source gives the same bytes.

@@ -119,7 +119,7 @@ func (b *builder) forThisProgram(ctx context.Context, this *plugins.Build) (*Job
 	if err := plugins.Fits(path); err != nil {
 		return nil, err
 	}
-	return &Job{Plugin: path, Program: plugins.ThisFile, Final: true}, nil
+	return &Job{Plugin: path, Program: plugins.ThisFile, Final: true, Fits: true}, nil
 }
 
 // withItsProgram builds a plugin and the program that opens it, with the sources in a directory. Both are the same wherever they are

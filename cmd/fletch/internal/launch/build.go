@@ -101,6 +101,7 @@ func Unpack(file string) (job *build.Job, release func() error, err error) {
 	}
 	apart := job.Static || machine.NoExec(file)
 	if unfit == nil && !apart {
+		job.Fits = true
 		return job, release, nil
 	}
 	dir, err := tempDir()

@@ -117,8 +117,10 @@ func parseGraph(message []byte) (*plan.Graph, error) {
 // Loader checks and opens a plugin, and returns its function Job.
 type Loader func(path, sha256 string, args []string) (func(args []string) (*engine.Job, error), error)
 
-// Verified returns the parent's Config.Verified to the child.
-func Verified() string { return os.Getenv(verifiedEnv) }
+// Verified returns the parent's Config.Verified and Config.Fits to the child.
+func Verified() (version string, fits bool) {
+	return os.Getenv(verifiedEnv), os.Getenv(fitsEnv) == "true"
+}
 
 // errOldSubmitter means that the parent has a lower protocol. It would pass on only what it knows of the graph.
 var errOldSubmitter = fault.WithClass(fault.Permanent, errors.New(

@@ -36,6 +36,8 @@ type Config struct {
 	SHA256 string
 	// Verified is the plugins.FileVersion of the file, if the caller has verified its checksum. The child does not hash that version again.
 	Verified string
+	// Fits says that this version has also passed plugins.Fits in the same program as Executable. The child does not repeat that.
+	Fits bool
 	// Args are the job's own arguments.
 	Args []string
 	// Submitted is the time of the job's submission, as in plan.Graph. Default: now.
@@ -113,6 +115,7 @@ type describer struct {
 const (
 	submittedEnv = "_FLETCH_SUBMITTED" // Config.Submitted
 	verifiedEnv  = "_FLETCH_VERIFIED"  // Config.Verified
+	fitsEnv      = "_FLETCH_FITS"      // Config.Fits
 	protocolEnv  = "_FLETCH_PROTOCOL"  // the parent's api.Protocol
 )
 
@@ -128,7 +131,7 @@ func startDescriber(config Config) (*describer, error) {
 	}
 	d.cmd.Args[0], d.cmd.Env = "fletch", append(storecreds.Inherited(os.Environ(), config.Env), config.Env...)
 	d.cmd.Env = append(d.cmd.Env, submittedEnv+"="+strconv.FormatInt(config.Submitted, 10), verifiedEnv+"="+config.Verified)
-	d.cmd.Env = append(d.cmd.Env, protocolEnv+"="+strconv.Itoa(api.Protocol))
+	d.cmd.Env = append(d.cmd.Env, protocolEnv+"="+strconv.Itoa(api.Protocol), fitsEnv+"="+strconv.FormatBool(config.Fits))
 	d.printed = config.Mask.Writer(config.Stderr)
 	printed := &truncatingWriter{w: d.printed, left: printedBytes}
 	d.cmd.Stdout, d.cmd.Stderr = printed, printed

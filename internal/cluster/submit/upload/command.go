@@ -40,8 +40,8 @@ type Command struct {
 // Submit sends the plugin and the program, and returns the ID of the job that it has added or joined. With an error, it
 // returns the ID of the latest job that it may have added, if there is one.
 func (c *Command) Submit(ctx context.Context) (id string, err error) {
-	if !c.Known.Final {
-		if c.Config.Verified, err = plugins.FileVersion(c.Config.Path); err != nil { // send verifies it before the job is described
+	if !c.Known.Final || c.Config.Fits { // send verifies the file before the job is described, or it was just built
+		if c.Config.Verified, err = plugins.FileVersion(c.Config.Path); err != nil {
 			return "", err
 		}
 	}
