@@ -53,6 +53,7 @@ func (in dataset) aggregate(a aggregation, x *aggregate.Keyed, opts []Option) da
 	op := out.op()
 	x.Node, x.Out = out.node, out.typ
 	op.Moved, op.Reduces, op.Repeats = moved.Schema(), 1, true
+	op.Groups = true
 	op.Results = exec.Returned // by Finish
 	op.Covers = x.Coverage()
 	op.Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {

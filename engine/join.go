@@ -94,7 +94,8 @@ func (in inputs) addJoin(name string, typ reflect.Type, order plan.Order, opts [
 		if in.wrong == nil {
 			sides[i], err = byKey(s.records, s.key, s.valid)
 		}
-		op.Inputs = append(op.Inputs, s.scatter(name+[...]string{".left", ".right"}[i], s.records, plan.KeepsOrder, sides[i], opts, err).node)
+		side := s.scatter(name+[...]string{".left", ".right"}[i], s.records, plan.KeepsOrder, sides[i], opts, err)
+		op.Inputs = append(op.Inputs, side.keying().node)
 	}
 	out = in.sides[0].job.add(op, typ, in.wrong)
 	out.require(in.sides[1].job == out.job, "its two datasets belong to different jobs")

@@ -107,6 +107,7 @@ func (in dataset) group(
 	out := in.scatter(name, typ, plan.UsesOrder, side, opts, err, wrong)
 	op := out.op()
 	op.Repeats, op.Results = true, exec.Lent
+	op.Groups = true
 	g := &group.Operator{Node: out.node, In: []*keyed.Side{side}, Out: out.typ, Call: f, Callback: "yield"}
 	g.Ordered = op.Exchange.Ordered
 	if len(by) == 0 {
@@ -150,6 +151,7 @@ func (in inputs) coGroup(
 	out, sides := in.addJoin(name, typ, plan.UsesOrder, opts)
 	out.require(isGiven, "the function is nil")
 	out.op().Results = exec.Lent
+	out.op().Groups = true
 	g := &group.Operator{Node: out.node, In: sides[:], Out: out.typ, Call: f, Callback: "yield"}
 	g.Ordered = out.job.ops[out.op().Inputs[0]].Exchange.Ordered
 	out.op().Join = func(t *exec.Task, left, right exec.Source, to exec.Stream) error { return g.Run(t, to, left, right) }

@@ -95,19 +95,25 @@ func KeyBy[K, T any](in Dataset[T], key func(T) K) Dataset[KV[K, T]] {
 // keyBy adds the operator of a mapper that calls the function key.
 func (in dataset) keyBy(name string, kv reflect.Type, f exec.Mapper, key reflect.Value) dataset {
 	if getter.OnlyMoves(key) && clone.Of(kv.Field(0).Type) == nil { // the key shares no memory with the value
-		return in.project(name, kv, f, true)
+		return in.project(name, kv, f, true).keying()
 	}
-	return in.mapTo(name, kv, f, !key.IsNil())
+	return in.mapTo(name, kv, f, !key.IsNil()).keying()
+}
+
+// keying sets exec.Operator.PreparesKeys, and returns the dataset.
+func (in dataset) keying() dataset {
+	in.op().PreparesKeys = true
+	return in
 }
 
 // Keys returns the key of each record.
 func Keys[K, V any](in Dataset[KV[K, V]]) Dataset[K] {
-	return Dataset[K]{d: in.d.project("Keys", reflect.TypeFor[K](), exec.Mapping(func(kv KV[K, V]) K { return kv.Key }), true)}
+	return Dataset[K]{d: in.d.project("Keys", reflect.TypeFor[K](), exec.Mapping(func(kv KV[K, V]) K { return kv.Key }), true).keying()}
 }
 
 // Values returns the value of each record.
 func Values[K, V any](in Dataset[KV[K, V]]) Dataset[V] {
-	return Dataset[V]{d: in.d.project("Values", reflect.TypeFor[V](), exec.Mapping(func(kv KV[K, V]) V { return kv.Value }), true)}
+	return Dataset[V]{d: in.d.project("Values", reflect.TypeFor[V](), exec.Mapping(func(kv KV[K, V]) V { return kv.Value }), true).keying()}
 }
 
 // MapValues applies f to the value of each record, and keeps its key.

@@ -92,16 +92,31 @@ func (j *Job) lostPartitions() (mistakes []error) {
 		if op.Exchange == nil || op.Exchange.Partitioning != plan.ByFunction {
 			continue
 		}
-		users := slices.DeleteFunc(slices.Clone(j.ops), func(user *exec.Operator) bool {
-			return !slices.Contains(user.Inputs, op.ID)
-		})
-		isOther := func(user *exec.Operator) bool {
-			return user.Exchange == nil || user.Exchange.Partitioning != plan.ByHash || !user.Repeats
-		}
-		if len(users) > 0 && !slices.ContainsFunc(users, isOther) {
+		if grouping := j.onlyGrouping(op); grouping != nil {
 			mistakes = append(mistakes, fmt.Errorf("%v: %v divides the records anew, by their keys: "+
-				"put PartitionBy after it, to choose the parts of its results", op, users[0]))
+				"put PartitionBy after it, to choose the parts of its results", op, grouping))
 		}
 	}
 	return mistakes
+}
+
+// onlyGrouping returns a grouping or an aggregation of an operator's records, or nil if they also have another use.
+func (j *Job) onlyGrouping(of *exec.Operator) (first *exec.Operator) {
+	for _, user := range j.ops {
+		if !slices.Contains(user.Inputs, of.ID) {
+			continue
+		}
+		var grouping *exec.Operator
+		switch {
+		case user.Groups:
+			grouping = user
+		case user.PreparesKeys:
+			grouping = j.onlyGrouping(user)
+		}
+		if grouping == nil {
+			return nil
+		}
+		first = cmp.Or(first, grouping)
+	}
+	return first
 }

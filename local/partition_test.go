@@ -2,12 +2,15 @@ package local_test
 
 import (
 	"fmt"
+	"iter"
 	"maps"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"fletch/engine"
+	"fletch/engine/agg"
+	"fletch/format/csvio"
 	"fletch/format/textio"
 	"fletch/local"
 )
@@ -80,13 +83,44 @@ func TestPartitionOutOfRange(t *testing.T) {
 	}
 }
 
+// TestPartitionBeforeReducer has the order of Hadoop. It is refused unless the partitions have another use.
+func TestPartitionBeforeReducer(t *testing.T) {
+	same := func(n int64) int64 { return n }
+	reduce := func(in numbers) numbers {
+		return engine.ProcessGroups(engine.KeyBy(in, same), func(*engine.Task, int64, iter.Seq[int64], func(int64)) error { return nil })
+	}
+	type seq = iter.Seq[int64]
+	type median struct{ Of float64 }
+	for refuser, build := range map[string]func(parts, others numbers) numbers{
+		"Distinct":      func(parts, _ numbers) numbers { return engine.Distinct(parts) },
+		"DistinctBy":    func(parts, _ numbers) numbers { return engine.DistinctBy(parts, same) },
+		"ProcessGroups": func(parts, _ numbers) numbers { return reduce(engine.Values(engine.KeyBy(parts, same))) },
+		"ProcessCoGroups": func(parts, others numbers) numbers {
+			return engine.ProcessCoGroups(engine.KeyBy(others, same), engine.KeyBy(parts, same),
+				func(*engine.Task, int64, seq, seq, func(int64)) error { return nil })
+		},
+		"Summarize.quantiles": func(parts, _ numbers) numbers {
+			all := engine.Summarize(parts, func(n *int64, m *median) agg.Columns { return agg.Columns{agg.Median(&m.Of, n)} })
+			return engine.Map(all, func(m median) int64 { return int64(m.Of) })
+		},
+		"": func(parts, _ numbers) numbers { // it is written too, or gives a slow function its tasks
+			csvio.Write(engine.KeyBy(parts, same), filepath.Join(t.TempDir(), "parts"))
+			return engine.Union(reduce(parts), reduce(engine.Map(engine.PartitionBy(parts, 2, func(int64) int { return 1 }), same)))
+		},
+	} {
+		all := engine.Range(engine.NewJob("order"), 0, 1)
+		_, err := local.Collect(t.Context(), build(engine.PartitionBy(all, 2, func(int64) int { return 0 }), all))
+		isRefused := err != nil && strings.Contains(err.Error(), "): "+refuser+" (") && strings.Contains(err.Error(), "put PartitionBy after it")
+		if refuser == "" && err != nil || refuser != "" && !isRefused {
+			t.Errorf("%s: the error is %v", refuser, err)
+		}
+	}
+}
+
 func TestPartitionMistakes(t *testing.T) {
 	first := func(int64) int { return 0 }
 	for want, build := range map[string]func(numbers) numbers{
-		"is below 1": func(in numbers) numbers { return engine.PartitionBy(in, 0, first) },
-		"put PartitionBy after it": func(in numbers) numbers {
-			return engine.Distinct(engine.PartitionBy(in, 2, first))
-		},
+		"is below 1":          func(in numbers) numbers { return engine.PartitionBy(in, 0, first) },
 		"the function is nil": func(in numbers) numbers { return engine.PartitionBy(in, 1, nil) },
 		"use Asc or Desc":     func(in numbers) numbers { return engine.PartitionBy(in, 1, first, engine.Order[int64]{}) },
 	} {

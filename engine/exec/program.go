@@ -28,6 +28,9 @@ type Operator struct {
 	IsIndirect bool
 	// Permutes marks an exchange that emits exactly the records that it has moved.
 	Permutes bool
+	// Groups marks a grouping or an aggregation. PreparesKeys marks an operator that only prepares records for a keyed one: it
+	// adds or removes keys or flags, or is the exchange of one input.
+	Groups, PreparesKeys bool
 	// Running is how many calls of the job's code run in this process. All operators of a job share it. None is added at run
 	// time.
 	Running *atomic.Int64
