@@ -53,6 +53,29 @@ func TestOutageAtEachCall(t *testing.T) {
 	}
 }
 
+// TestLostAnswerOfCommit has a database that commits, and then loses the connection. The job must find that commit in
+// the ledger. If it committed again, it would take its own first commit for that of a rival.
+func TestLostAnswerOfCommit(t *testing.T) {
+	for _, id := range []string{monday, ""} {
+		synctest.Test(t, func(t *testing.T) {
+			p, commits := newPipeline(t, true, "table"), 0
+			p.tables["table"].fault = func(call string, done bool) error {
+				if call != "commit" || !done {
+					return nil
+				}
+				commits++
+				return errors.New("the connection was lost")
+			}
+			p.run(named(id), "")
+			p.expect("a b")
+			p.expectTidy()
+			if commits != 1 || len(p.last.Outputs) != 1 || p.last.Outputs[0].Rows != 2 {
+				t.Errorf("after %d commits, the job reports %+v", commits, p.last.Outputs)
+			}
+		})
+	}
+}
+
 // TestFrozenRun stops a run in each of its calls, with all its renewals, until another try has finished the run and a later one has added more.
 func TestFrozenRun(t *testing.T) {
 	for at, fired := 1, true; fired; at++ {

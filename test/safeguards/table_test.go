@@ -135,7 +135,7 @@ var table = []file{
 		{"a swap of another value", `if err == nil && «!bytes.Equal(is, old)» {`, "false", "internal/driver/commit/runs.TestSwapsInAFolder"},
 	}},
 	{"internal/driver/commit/steps/commit_connector.go", []safeguard{
-		{"a commit whose answer was lost", `case err != nil || «l.Manifest.Has(s.to.Update)»:`, "false", "local.TestOutageAtEachCall"},
+		{"a commit whose answer was lost", `case err != nil || «l.Manifest.Has(s.to.Update)»:`, "false", "local.TestLostAnswerOfCommit"},
 	}},
 	{"internal/base/files/newfiles/judge.go", []safeguard{
 		{"outputs that disagree about a file", `&& «unread != nil» &&`, "false", "TestIncrementalRun"},
