@@ -117,7 +117,7 @@ func wantReleased(t *testing.T, fixture string, s state.Snapshot) {
 	// A log without plans does not tell of the stages that a job has never reached. Parts are among the tasks, which an
 	// ended job lacks.
 	paragraphs := func(text string) []string {
-		text = strings.ReplaceAll(strings.ReplaceAll(text, " Records:0", ""), laterMetrics, "")
+		text = strings.ReplaceAll(strings.NewReplacer(" Records:0", "", " PausedNanos:0", "").Replace(text), laterMetrics, "")
 		return strings.Split(strings.TrimSpace(omittedLine.ReplaceAllString(text, "")), "\n\n")
 	}
 	have, want := paragraphs(describe(s)), paragraphs(string(text))
@@ -153,7 +153,7 @@ func wantReleased(t *testing.T, fixture string, s state.Snapshot) {
 	}
 }
 
-// laterMetrics are those that 1.0 lacks, besides Records.
+// laterMetrics are those that 1.0 lacks, besides Records and PausedNanos.
 const laterMetrics = " RunNanos:0 WaitNanos:0 ReadNanos:0 WriteNanos:0 " +
 	"Calls:{Done:0 Reused:0 Failed:0 Started:0 Retried:0 InFlight:0 LimitWaitNanos:0}"
 
