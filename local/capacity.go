@@ -35,17 +35,8 @@ func (p *prepared) callTasks() (n int) {
 	return n
 }
 
-// blockBytes limits the blocks in memory. The others go to files, which the kernel caches in memory that it can take back. Memory is faster,
-// most of all for small blocks. But blocks stay until their last reader is done, and the garbage collector's headroom grows with them. So
-// unless the user has granted the memory, there is only enough for what the cores shuffle in about a second.
-func (c *Config) blockBytes() int64 {
-	const defaultCoreBlockBytes = 64 << 20
-	wanted := c.MemoryBytes / 8
-	if c.defaultMemory {
-		wanted = min(wanted, int64(c.Parallelism)*defaultCoreBlockBytes)
-	}
-	return min(c.MemoryBytes/5, max(wanted, 32<<20))
-}
+// blockBytes limits the blocks in memory. The others go to files.
+func (c *Config) blockBytes() int64 { return min(c.MemoryBytes/5, max(c.MemoryBytes/8, 32<<20)) }
 
 // limitMemory divides the memory that the job's resources leave. It may be called from any goroutine.
 func (l *loop) limitMemory(engineBytes, processBytes int64) {

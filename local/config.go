@@ -139,10 +139,9 @@ type Config struct {
 	args     *[]string        // of Main, for the journal; a pointer keeps Config comparable
 	warned   *rerun.Warnings  // what warn has told the user
 
-	defaultMemory bool // the user has not set MemoryBytes
-	ownsHeap      bool // Main runs the job, and sets the garbage collector's limit
-	tookOver      bool // a job of the command has found a lease expired
-	inspects      bool // as in rerun.Command
+	ownsHeap bool // Main runs the job, and sets the garbage collector's limit
+	tookOver bool // a job of the command has found a lease expired
+	inspects bool // as in rerun.Command
 }
 
 // warn tells the user at once, even with Quiet, unless the command has already done so. The warnings are kept for
@@ -331,7 +330,7 @@ func (c Config) withDefaults() (Config, error) {
 	c.Lease = cmp.Or(c.Lease, plan.DefaultLease)
 	c.MaxLineBytes = cmp.Or(c.MaxLineBytes, 16<<20)
 	if c.MemoryBytes == 0 {
-		c.MemoryBytes, c.defaultMemory = machine.DefaultMemory(), true
+		c.MemoryBytes = machine.DefaultMemory()
 	}
 	if c.TempDir == "" {
 		c.TempDir = tempdir.System()

@@ -19,12 +19,8 @@ func TestMisspelt(t *testing.T) {
 }
 
 func TestBlockBytes(t *testing.T) {
-	for _, test := range []struct {
-		memoryMiB, cores int64
-		byDefault        bool
-		wantMiB          int64
-	}{{100, 2, false, 20}, {256, 2, false, 32}, {12 << 10, 2, false, 1536}, {12 << 10, 1, true, 64}, {12 << 10, 64, true, 1536}} {
-		c := Config{MemoryBytes: test.memoryMiB << 20, Parallelism: int(test.cores), defaultMemory: test.byDefault}
+	for _, test := range []struct{ memoryMiB, wantMiB int64 }{{100, 20}, {256, 32}, {12 << 10, 1536}} {
+		c := Config{MemoryBytes: test.memoryMiB << 20}
 		if got := c.blockBytes() >> 20; got != test.wantMiB {
 			t.Errorf("%+v: blocks get %d MiB", test, got)
 		}

@@ -8,7 +8,7 @@
 //	                              of runs, buffers of the shuffle's writer, long lines,
 //	                              decompression
 //	a fifth, at most 128 MiB      blocks of the shuffle: see package shuffle               blocks go to files
-//	(32 MiB in package local)
+//	(an eighth in package local)
 //	the rest                      the program, values that user code keeps, garbage        the collector works harder
 //
 // What user code keeps is not counted, unless the job declares it: see Ledger.

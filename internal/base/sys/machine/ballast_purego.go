@@ -2,4 +2,4 @@
 
 package machine
 
-func prepareHeap(int) (ballast []byte) { return []byte{} }
+func prepareHeap(int64) (ballast []byte) { return []byte{} }

@@ -35,9 +35,10 @@ var passing []byte // on the heap
 
 // The second call gets the pages of the first one, which the runtime takes for used.
 func TestAdviceTouchesNoMemory(t *testing.T) {
+	const hugeBytes = 128 << 20
 	before := platform.PeakMemory()
 	for range 2 {
-		adviseHugePages()
+		adviseHugePages(hugeBytes)
 		runtime.GC()
 	}
 	if grown := platform.PeakMemory() - before; grown > hugeBytes/2 {

@@ -15,15 +15,6 @@ func DefaultMemory() int64 { return max(Memory()/2, LeastMemory) }
 // ample is the budget from which on there is usually memory to spare.
 const ample = 1 << 30
 
-// The ballast is memory that the heap contains and nothing touches, so that it is not resident. The collector counts
-// it as live, and lets the rest of the heap grow by half of it, however small that is.
-const (
-	// With more, sorts are a little faster still, but jobs with few groups need more memory than in other engines.
-	processBallastBytes = 32 << 20
-	// Each collection in an executor also scans the data of a large program, of the plugin and of gRPC.
-	executorBallastBytes = 96 << 20
-)
-
 // heap is what LimitHeap has set up. The ballast is made once and kept, because memory of an older heap may have been in use.
 var heap struct {
 	sync.Mutex
@@ -37,9 +28,7 @@ var heap struct {
 // of the heap for a few percent of a core. Without a ballast, a small heap would be collected for every few batches that
 // pass through it. A small budget is used up in any case, so the collector runs mainly at the limit, which takes half
 // the time.
-func LimitHeap(bytes int64) { limitHeap(bytes, executorBallastBytes) }
-
-func limitHeap(bytes int64, ballastBytes int) {
+func LimitHeap(bytes int64) {
 	heap.Lock()
 	defer heap.Unlock()
 	switch {
@@ -49,7 +38,7 @@ func limitHeap(bytes int64, ballastBytes int) {
 	default:
 		debug.SetGCPercent(50)
 		if heap.ballast == nil {
-			heap.ballast = prepareHeap(ballastBytes)
+			heap.ballast = prepareHeap(bytes)
 		}
 	}
 	debug.SetMemoryLimit(bytes + int64(len(heap.ballast)))
@@ -60,7 +49,7 @@ const codeBytes = 20 << 20
 
 // LimitProcess is LimitHeap for a limit that includes the program. Near LeastMemory, the heap can't spare that much.
 func LimitProcess(bytes int64) {
-	limitHeap(bytes, processBallastBytes)
+	LimitHeap(bytes)
 	debug.SetMemoryLimit(debug.SetMemoryLimit(-1) - min(codeBytes, max(bytes-LeastMemory, 0)/3))
 }
 
