@@ -3,7 +3,7 @@
 //
 //	import _ "fletch/engine/protobuf"
 //
-// A shuffle carries a message in the wire format, with its unknown fields. JSON files have it as protojson writes it.
+// A shuffle carries a message with its unknown fields. JSON files have it as protojson writes it.
 // CSV, Parquet and Arrow files have a column for each field. Unknown fields fit into neither, so writing a message that
 // has any is an error. Required fields are never checked.
 //
@@ -31,8 +31,10 @@
 package protobuf
 
 import (
+	"encoding/binary"
 	"fmt"
 	"reflect"
+	"strings"
 	"sync"
 	"unsafe"
 
@@ -70,7 +72,7 @@ func newConversion(t reflect.Type, use convert.Use) *convert.Conversion {
 	var s storage
 	switch d := zero.ProtoReflect().Descriptor(); use {
 	case convert.Shuffle:
-		s = wire
+		return shuffled(t)
 	case convert.Key:
 		s = keyOf(d)
 	case convert.File:
@@ -89,12 +91,55 @@ func newConversion(t reflect.Type, use convert.Use) *convert.Conversion {
 			_, err := s.decode(reflect.NewAt(s.typ, stored).Elem(), message(p))
 			return err
 		},
-		Size: func(p unsafe.Pointer) int64 { return pointed(reflect.NewAt(t, p).Elem()) },
-		Clone: func(p unsafe.Pointer) {
-			copied := proto.Clone(messageAt(t, p))
-			reflect.NewAt(t, p).Elem().Set(reflect.ValueOf(copied).Elem())
-		},
 	}
+}
+
+// shuffled returns the conversion of a message that moves between tasks: to the wire format.
+func shuffled(t reflect.Type) *convert.Conversion {
+	c := convert.To(
+		func(p unsafe.Pointer) (string, error) { return marshal(messageAt(t, p)) },
+		func(data string, p unsafe.Pointer) error { return unmarshal(data, messageAt(t, p)) },
+	)
+	c.Append = func(dst []byte, p unsafe.Pointer, sorted bool) ([]byte, error) {
+		m, options := messageAt(t, p), proto.MarshalOptions{Deterministic: sorted, AllowPartial: true}
+		dst = binary.AppendUvarint(dst, uint64(options.Size(m)))
+		options.UseCachedSize = true
+		return options.MarshalAppend(dst, m)
+	}
+	c.Fields, c.Size = plainFields(t), sizerOf(t)
+	c.Clone = func(p unsafe.Pointer) {
+		copied := proto.Clone(messageAt(t, p))
+		reflect.NewAt(t, p).Elem().Set(reflect.ValueOf(copied).Elem())
+	}
+	return c
+}
+
+// plainFields returns the fields of a message, with its unknown ones. It returns nil if only the library can read all
+// of them: with a oneof, extensions or the opaque API.
+func plainFields(t reflect.Type) (fields []reflect.StructField) {
+	for f := range t.Fields() {
+		isPlain := f.IsExported() && !strings.HasPrefix(f.Name, "XXX_") && f.Type.Kind() != reflect.Interface
+		switch {
+		case f.Type == stateType, f.Name == "sizeCache":
+		case isPlain, f.Name == "unknownFields" && f.Type == reflect.TypeFor[[]byte]():
+			fields = append(fields, f)
+		default:
+			return nil
+		}
+	}
+	return fields
+}
+
+// marshal returns the wire format as a string, because reading one from a batch copies nothing.
+func marshal(m proto.Message) (string, error) {
+	data, err := proto.MarshalOptions{Deterministic: true, AllowPartial: true}.Marshal(m)
+	return zerocopy.String(data), err
+}
+
+func unmarshal(data string, empty proto.Message) error {
+	// A lazy field would grow after the message's memory was counted. Merge saves resetting an empty message.
+	options := proto.UnmarshalOptions{AllowPartial: true, NoLazyDecoding: true, Merge: true}
+	return options.Unmarshal(zerocopy.StringBytes(data), empty)
 }
 
 func messageAt(t reflect.Type, p unsafe.Pointer) proto.Message {
@@ -109,18 +154,16 @@ type storage struct {
 	decode func(from reflect.Value, empty protoreflect.Value) (protoreflect.Value, error)
 }
 
-// wire stores a message in the wire format. It uses strings because reading them from a batch copies nothing.
+// wire stores a message in the wire format.
 var wire = storage{
 	typ: reflect.TypeFor[string](),
 	encode: func(v protoreflect.Value, to reflect.Value) error {
-		data, err := proto.MarshalOptions{Deterministic: true, AllowPartial: true}.Marshal(v.Message().Interface())
-		to.SetString(zerocopy.String(data))
+		data, err := marshal(v.Message().Interface())
+		to.SetString(data)
 		return err
 	},
 	decode: func(from reflect.Value, empty protoreflect.Value) (protoreflect.Value, error) {
-		// A lazy field would grow after the message's memory was counted. Merge saves resetting an empty message.
-		options := proto.UnmarshalOptions{AllowPartial: true, NoLazyDecoding: true, Merge: true}
-		return empty, options.Unmarshal(zerocopy.StringBytes(from.String()), empty.Message().Interface())
+		return empty, unmarshal(from.String(), empty.Message().Interface())
 	},
 }
 

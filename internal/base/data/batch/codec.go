@@ -39,7 +39,9 @@ type RowCodec struct {
 	converts    bool
 	zeroesNulls bool
 	hasTimes    bool
+	hasMaps     bool
 	zoned       *RowCodec // see WithZones
+	unsorted    *RowCodec // see Unsorted
 }
 
 // column compiles to the two sides of one Go type. Both see values at base, base+stride, ...
@@ -87,18 +89,25 @@ func RowCodecOf(t reflect.Type) (*RowCodec, error) {
 	if c, ok := codecs.Load(t); ok {
 		return c.(*RowCodec), nil
 	}
-	c, err := compileRecord(t, shuffled{}, false)
+	c, err := compileRecord(t, shuffled{}, variant{})
 	if err != nil {
 		return nil, err
 	}
-	if c.hasTimes {
-		if c.zoned, err = compileRecord(t, shuffled{}, true); err != nil {
-			return nil, err
-		}
-		c.zoned.schema = c.schema // batches are checked faster by its address
+	if c.hasTimes || c.hasMaps {
+		c.zoned = c.as(variant{zones: true})
+	}
+	if c.hasMaps {
+		c.zoned.unsorted = c.as(variant{zones: true, unsorted: true})
 	}
 	codecs.Store(t, c)
 	return c, nil
+}
+
+// as returns a variant of the codec that RowCodecOf has compiled.
+func (c *RowCodec) as(v variant) *RowCodec {
+	other, _ := compileRecord(c.typ, shuffled{}, v) //nolint:errcheck // no variant has errors of its own
+	other.schema = c.schema                         // batches are checked faster by its address
+	return other
 }
 
 // RowCodecIn returns the codec of a type in the files of one of Fletch's formats.
@@ -106,7 +115,7 @@ func RowCodecIn(t reflect.Type, form convert.Form) (*RowCodec, error) {
 	if _, err := RowCodecOf(t); err != nil { // forms rely on this
 		return nil, err
 	}
-	return compileRecord(t, form, false)
+	return compileRecord(t, form, variant{})
 }
 
 // Schema returns the columns of a record.
@@ -130,6 +139,10 @@ func (c *RowCodec) ZeroesNulls() bool { return c.zeroesNulls }
 // WithZones returns the codec with which the engine moves records, given that of RowCodecOf. Its times keep their
 // zones. It has the same schema, but only a Decoder understands its batches, so they must not reach a format or a job.
 func (c *RowCodec) WithZones() *RowCodec { return cmp.Or(c.zoned, c) }
+
+// Unsorted returns the codec that leaves the entries of maps in any order, given that of WithZones. So equal records
+// may get different bytes, though equally many. Any other codec is returned as it is.
+func (c *RowCodec) Unsorted() *RowCodec { return cmp.Or(c.unsorted, c) }
 
 // Size returns the bytes of a record in memory, without what it points to.
 func (c *RowCodec) Size() int64 { return int64(c.size) }

@@ -15,8 +15,11 @@ import (
 // fixedColumn holds numbers: E is both the Go value and the Arrow value.
 type fixedColumn[E any] struct{ typ arrow.DataType }
 
+// fixedWidth is any fixedColumn.
+type fixedWidth interface{ width() uintptr }
+
 func (c fixedColumn[E]) dataType() arrow.DataType { return c.typ }
-func (c fixedColumn[E]) fixed()                   {}
+func (c fixedColumn[E]) width() uintptr           { return unsafe.Sizeof(*new(E)) }
 func (c fixedColumn[E]) nullable() bool           { return false }
 func (c fixedColumn[E]) reader() reader           { return &fixedReader[E]{} }
 func (c fixedColumn[E]) appender(mem memory.Allocator) appender {

@@ -40,7 +40,12 @@ func (c *RowCodec) normalised(code keyCode) *RowCodec {
 	if size := code.size(); size > 0 && size <= 8 {
 		fields[0].column = shortKeyColumn{size}
 	}
-	return &RowCodec{typ: c.typ, schema: arrow.NewSchema(describe(fields), nil), fields: fields, size: c.size, converts: c.converts}
+	out := &RowCodec{typ: c.typ, schema: arrow.NewSchema(describe(fields), nil), fields: fields, size: c.size, converts: c.converts}
+	if c.unsorted != nil {
+		out.unsorted = c.unsorted.normalised(code)
+		out.unsorted.schema = out.schema
+	}
+	return out
 }
 
 // HasShortKeys reports whether the first field is a string that views a Uint64 column.

@@ -1,7 +1,6 @@
 package batch
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"reflect"
@@ -56,8 +55,14 @@ type compiler struct {
 	inside      map[reflect.Type]bool
 	conversions int // so far
 	zeroesNulls bool
-	zones       bool // times keep their zones
-	times       int  // so far
+	variant
+	times, maps int // so far
+}
+
+// variant says how a codec differs from the one whose batches may leave the engine. All variants have the same schema.
+type variant struct {
+	zones    bool // times keep their zones; otherwise they are written in UTC
+	unsorted bool // the entries of maps may have any order
 }
 
 func (c *compiler) unsupported(format string, args ...any) error {
@@ -72,9 +77,9 @@ func (c *compiler) refuse(t reflect.Type, why string) error {
 	return c.unsupported("has type %v, which %s", t, why)
 }
 
-// compileRecord returns the codec of records of type t. Without zones, it writes times in UTC.
-func compileRecord(t reflect.Type, form convert.Form, zones bool) (codec *RowCodec, err error) {
-	c := &compiler{record: t, inside: map[reflect.Type]bool{}, zones: zones}
+// compileRecord returns the codec of records of type t.
+func compileRecord(t reflect.Type, form convert.Form, v variant) (codec *RowCodec, err error) {
+	c := &compiler{record: t, inside: map[reflect.Type]bool{}, variant: v}
 	codec = &RowCodec{typ: t, size: t.Size()}
 	columns, inner := t, form
 	if whole, as := form.Conversion(t); whole != nil && hasColumns(whole.As, as) {
@@ -93,7 +98,7 @@ func compileRecord(t reflect.Type, form convert.Form, zones bool) (codec *RowCod
 		return nil, err
 	}
 	codec.converts, codec.zeroesNulls, codec.schema = c.conversions > 0, c.zeroesNulls, arrow.NewSchema(describe(codec.fields), nil)
-	codec.hasTimes = c.times > 0
+	codec.hasTimes, codec.hasMaps = c.times > 0, c.maps > 0
 	return codec, nil
 }
 
@@ -195,30 +200,6 @@ func (c *compiler) composite(t reflect.Type, form convert.Form) (column, error) 
 		return nil, c.refuse(t, "is not supported, because its values mean nothing in another process")
 	}
 	return nil, c.refuse(t, "is not supported, because its values mean nothing in another process; leave it out with the tag `fletch:\"-\"`")
-}
-
-// entries compiles a map.
-func (c *compiler) entries(t reflect.Type, form convert.Form) (column, error) {
-	_, err := c.element(t.Key(), shuffled{})
-	if err != nil {
-		return nil, err
-	}
-	if k := t.Key().Kind(); k == reflect.Pointer || k == reflect.Interface || convert.IsOptional(t.Key()) {
-		return nil, c.refuse(t, "has keys that may be null; use a map with other keys, or a slice of engine.KV")
-	}
-	name := form.MapKey(t.Key())
-	converted := mapConversion(t, name)
-	entry := field{name: "item"}
-	if name == nil && isSet(t) {
-		entry.column, err = c.element(t.Key(), form)
-	} else {
-		pair := converted.As.Elem()
-		k, errKey := c.element(pair.Field(0).Type, form)
-		v, errValue := c.element(t.Elem(), form)
-		entry.name, err = convert.Entries, cmp.Or(errKey, errValue)
-		entry.column = structColumn{[]field{{name: "key", column: k}, {name: "value", offset: pair.Field(1).Offset, column: v}}}
-	}
-	return c.converted(t, converted, listColumn{slice: converted.As, element: entry}), err
 }
 
 func (c *compiler) decimal(t reflect.Type) (column, error) {

@@ -27,6 +27,8 @@
 // A time has two columns because a single one can't hold every time.Time, not even the zero one: nanoseconds end in 2262, and microseconds
 // are too coarse. A record that is not a struct has one column named "value".
 //
+// A Serializer turns a record into one string of bytes instead: see Serialized.
+//
 // # Ownership
 //
 // Strings that a Codec decodes are views of the record's buffers. These are on the Go heap and never reused, so user code may keep a string

@@ -1,151 +1,167 @@
 package batch
 
 import (
+	"cmp"
+	"encoding/binary"
 	"errors"
 	"reflect"
-	"sort"
-	"sync"
+	"slices"
+	"strings"
 	"unsafe"
 
 	"fletch/internal/base/data/convert"
+	"fletch/internal/base/data/gomap"
+	"fletch/internal/base/data/layout"
+	"fletch/internal/base/data/zerocopy"
 )
 
 var errSameKey = errors.New("two keys of the map are stored as the same key, as NaNs are, or one time in two zones: use other keys")
 
-// isSet reports whether a map has nothing but its keys.
-func isSet(t reflect.Type) bool { return t.Elem().Kind() == reflect.Struct && t.Elem().NumField() == 0 }
+// mapType is a type of maps, with the order of their keys.
+type mapType struct {
+	gomap.Type
+	entry *layout.Layout // it begins with the key
+	order keyCode        // nil for strings
+	// distinct is set if different keys are never stored as the same one. Otherwise only sorting finds that out.
+	distinct bool
+}
 
-// mapConversion stores a map as a slice of its entries in the order of their keys, and a set as a slice of its keys. If name is not nil,
-// it converts the keys of either, and the entries have values.
-func mapConversion(t reflect.Type, name *convert.Conversion) *convert.Conversion {
-	m := &mapConverter{typ: t, key: t.Key(), name: name}
+// newMapType returns the type of maps whose keys are stored as name converts them. Name may be nil.
+func newMapType(t reflect.Type, name *convert.Conversion) *mapType {
+	m := &mapType{Type: gomap.Of(t), entry: layout.Of(gomap.EntryOf(t)), distinct: name == nil && exact(t.Key())}
 	if name != nil {
-		m.key = name.As
+		m.order = convertedCode{conversion{Conversion: name, typ: t.Key()}, compileKey(name.As, true)}
+	} else if kindOf(t.Key()) != kindString {
+		m.order = compileKey(t.Key(), true)
 	}
-	entry := m.key
-	if m.pairs = name != nil || !isSet(t); m.pairs {
-		entry = reflect.StructOf([]reflect.StructField{
-			{Name: "Key", Type: m.key, Tag: `fletch:"key"`}, {Name: "Value", Type: t.Elem(), Tag: `fletch:"value"`},
-		})
-	}
-	if kindOf(m.key) != kindString {
-		m.order = compileKey(m.key, true)
-	}
-	m.entries = reflect.SliceOf(entry)
-	if common := commonMapOf(t); common != nil { // a plain string is its own name
-		return &convert.Conversion{As: m.entries, Encode: common.encode, Decode: common.decode}
-	}
-	return &convert.Conversion{As: m.entries, Encode: m.encode, Decode: m.decode}
+	return m
 }
 
-type mapConverter struct {
-	typ, key, entries reflect.Type
-	name              *convert.Conversion
-	pairs             bool    // the entries have values
-	order             keyCode // nil for strings
+// mapEntries is a list of the entries of maps, whose memory is used again. It is for one goroutine.
+type mapEntries struct {
+	*mapType
+	sorted bool        // the entries of each map are in the order of their keys
+	list   sliceHeader // zero beyond its length
+	part   sliceHeader // of list; a local variable would escape
+
+	// These are for sorting.
+	keys    []entryKey
+	encoded []byte
+	spare   unsafe.Pointer // an entry
 }
 
-// split returns the key and the value of an entry.
-func (m *mapConverter) split(entry reflect.Value) (key, value reflect.Value) {
-	if m.pairs {
-		return entry.Field(0), entry.Field(1)
-	}
-	return entry, reflect.Zero(m.typ.Elem())
+// entryKey is the key of the entry at an index.
+type entryKey struct {
+	prefix uint64 // of text; most comparisons end here
+	text   string
+	index  int
 }
 
-func (m *mapConverter) encode(p, stored unsafe.Pointer) error {
-	from := reflect.NewAt(m.typ, p).Elem()
-	if from.IsNil() {
-		return nil
+// keptEntries is how many entries are handled at a time, and how many a list keeps room for.
+const keptEntries = 256
+
+func (e *mapEntries) values() layout.Values {
+	return layout.Values{First: e.list.data, Stride: e.entry.Size}
+}
+
+// reserve makes room for n entries in an empty list.
+func (e *mapEntries) reserve(n int) {
+	if n > e.list.cap || e.list.data == nil {
+		e.list = sliceHeader{data: e.entry.Make(n).First, cap: n}
 	}
-	n := from.Len()
-	entries, keys := reflect.MakeSlice(m.entries, n, n), make([]string, n)
-	var own reflect.Value
-	if m.name != nil {
-		own = reflect.New(m.typ.Key())
+}
+
+// resize makes an empty list have n zero entries.
+func (e *mapEntries) resize(n int) {
+	if n > e.list.cap {
+		e.reserve(max(n, min(2*e.list.cap, keptEntries)))
 	}
-	for i, each := 0, from.MapRange(); each.Next(); i++ {
-		key, value := m.split(entries.Index(i))
-		at := key.Addr().UnsafePointer()
-		if m.name == nil {
-			key.SetIterKey(each)
-		} else {
-			own.Elem().SetIterKey(each)
-			if err := m.name.Encode(own.UnsafePointer(), at); err != nil {
-				return err
-			}
+	e.list.len = n
+}
+
+// clear empties the list.
+func (e *mapEntries) clear() {
+	const keptBytes = 256 << 10 // nothing counts them
+	if uintptr(e.list.cap)*(e.entry.Size+unsafe.Sizeof(entryKey{}))+uintptr(cap(e.encoded)) > keptBytes {
+		*e = mapEntries{mapType: e.mapType, sorted: e.sorted}
+	} else if e.list.len > 0 {
+		e.entry.Clear(e.list.data, e.list.len)
+		e.list.len = 0
+	}
+}
+
+// add appends the entries of the map at p.
+func (e *mapEntries) add(p unsafe.Pointer) error {
+	first := e.list.len
+	e.Append(unsafe.Pointer(&e.list), p)
+	if n := e.list.len - first; n > 1 && (e.sorted || !e.distinct) {
+		return e.sort(layout.Values{First: e.values().At(first), Stride: e.entry.Size}, n)
+	}
+	return nil
+}
+
+func (e *mapEntries) sort(entries layout.Values, n int) error {
+	e.keys, e.encoded = e.keys[:0], e.encoded[:0]
+	for i := range n {
+		text := e.keyOf(entries.At(i))
+		var prefix [8]byte
+		copy(prefix[:], text)
+		e.keys = append(e.keys, entryKey{binary.BigEndian.Uint64(prefix[:]), text, i})
+	}
+	defer clear(e.keys)
+	slices.SortFunc(e.keys, func(a, b entryKey) int {
+		if a.prefix != b.prefix {
+			return cmp.Compare(a.prefix, b.prefix)
 		}
-		if m.pairs {
-			value.SetIterValue(each)
-		}
-		if m.order == nil {
-			keys[i] = *(*string)(at)
-		} else {
-			keys[i] = string(m.order.encode(nil, at))
-		}
-	}
-	if n > 1 {
-		sort.Sort(&byKey{keys, reflect.Swapper(entries.Interface())})
-	}
-	for i := 1; i < n; i++ {
-		if keys[i] == keys[i-1] {
+		return strings.Compare(a.text, b.text)
+	})
+	for i := 1; i < n && !e.distinct; i++ {
+		if e.keys[i].text == e.keys[i-1].text {
 			return errSameKey
 		}
 	}
-	*(*sliceHeader)(stored) = sliceHeader{entries.UnsafePointer(), n, n}
+	e.permute(entries)
 	return nil
 }
 
-// byKey sorts entries by the bytes of their keys.
-type byKey struct {
-	keys []string
-	swap func(i, j int)
+// keyOf returns the bytes by which an entry is sorted.
+func (e *mapEntries) keyOf(entry unsafe.Pointer) string {
+	if e.order == nil {
+		return *(*string)(entry)
+	}
+	start := len(e.encoded)
+	e.encoded = e.order.encode(e.encoded, entry)
+	return zerocopy.String(e.encoded[start:])
 }
 
-func (s *byKey) Len() int           { return len(s.keys) }
-func (s *byKey) Less(i, j int) bool { return s.keys[i] < s.keys[j] }
-func (s *byKey) Swap(i, j int)      { s.keys[i], s.keys[j] = s.keys[j], s.keys[i]; s.swap(i, j) }
-
-// decode keeps the last value of a key that a file has twice.
-func (m *mapConverter) decode(stored, p unsafe.Pointer) error {
-	entries := reflect.NewAt(m.entries, stored).Elem()
-	if entries.IsNil() {
-		return nil
+// permute moves the entries to the places of their keys, a cycle at a time.
+func (e *mapEntries) permute(entries layout.Values) {
+	if e.spare == nil {
+		e.spare = e.entry.Make(1).First
 	}
-	to := reflect.MakeMapWithSize(m.typ, entries.Len())
-	for i := range entries.Len() {
-		key, value := m.split(entries.Index(i))
-		if m.name != nil {
-			own := reflect.New(m.typ.Key())
-			if err := m.name.Decode(key.Addr().UnsafePointer(), own.UnsafePointer()); err != nil {
-				return err
-			}
-			key = own.Elem()
+	for first := range e.keys {
+		if e.keys[first].index == first {
+			continue
 		}
-		to.SetMapIndex(key, value)
+		e.entry.Copy(e.spare, entries.At(first))
+		to := first
+		for from := e.keys[to].index; from != first; from = e.keys[to].index {
+			e.entry.Copy(entries.At(to), entries.At(from))
+			e.keys[to].index = to
+			to = from
+		}
+		e.entry.Copy(entries.At(to), e.spare)
+		e.keys[to].index = to
 	}
-	reflect.NewAt(m.typ, p).Elem().Set(to)
-	return nil
+	e.entry.Clear(e.spare, 1)
 }
 
-// keyConversion returns the conversion of a type in keys, if it has one.
-func keyConversion(t reflect.Type) (conversion, bool) {
-	c := convert.Of(t, convert.Key)
-	if c == nil && t.Kind() == reflect.Map {
-		c = mapConversion(t, nil)
+// make stores at p a map with the entries from one index up to another. Of equal keys, which a file may have, the last
+// one counts.
+func (e *mapEntries) make(p unsafe.Pointer, from, to int) {
+	e.part = sliceHeader{}
+	if to > from {
+		e.part = sliceHeader{e.values().At(from), to - from, to - from}
 	}
-	return conversion{Conversion: c, typ: t}, c != nil
+	e.Make(p, unsafe.Pointer(&e.part))
 }
-
-// isConverted reports whether a type is stored as another one, so that its structure says nothing about its values.
-func isConverted(t reflect.Type) bool {
-	is, known := convertedTypes.Load(t)
-	if !known {
-		is = convert.Of(t, convert.Shuffle) != nil
-		convertedTypes.Store(t, is)
-	}
-	return is.(bool)
-}
-
-// convertedTypes caches isConverted, which a checked run asks for each value.
-var convertedTypes sync.Map

@@ -13,7 +13,7 @@ func (c *RowCodec) Type() reflect.Type { return c.typ }
 // Renamed returns a codec whose columns have other names, one for each.
 func (c *RowCodec) Renamed(names []string) *RowCodec {
 	renamed := *c
-	renamed.zoned = nil
+	renamed.zoned, renamed.unsorted = nil, nil
 	renamed.fields = slices.Clone(c.fields)
 	for i, name := range names {
 		renamed.fields[i].name = name
@@ -31,7 +31,7 @@ func (c *RowCodec) ColumnAt(offset uintptr) (column int, ok bool) {
 			value = o.value
 		}
 		switch value.(type) {
-		case interface{ fixed() }, stringColumn, timeColumn:
+		case fixedWidth, stringColumn, timeColumn:
 			if f.offset == offset {
 				return i, c.whole == nil
 			}

@@ -5,6 +5,7 @@ import (
 	"unsafe"
 
 	"fletch/internal/base/data/convert"
+	"fletch/internal/base/data/gomap"
 	"fletch/internal/base/data/layout"
 )
 
@@ -185,30 +186,16 @@ func pointedPointer(pointee reflect.Type, decoded bool) pointed {
 
 func pointedMap(t reflect.Type, decoded bool) pointed {
 	key, value, entry := compilePointed(t.Key(), decoded), compilePointed(t.Elem(), decoded), t.Key().Size()+t.Elem().Size()
-	if common := commonMapOf(t); common != nil {
-		return common.pointed(key, value)
-	}
+	maps := gomap.Of(t)
 	return func(p unsafe.Pointer) int64 {
-		m := reflect.NewAt(t, p).Elem()
-		if m.IsNil() {
+		if gomap.IsNil(p) {
 			return 0
 		}
-		bytes := convert.MapBytes(m.Len(), entry)
-		if key == nil && value == nil || m.Len() == 0 {
-			return bytes
+		n := maps.Len(p)
+		if key == nil && value == nil || n == 0 {
+			return convert.MapBytes(n, entry)
 		}
-		k, v := reflect.New(t.Key()), reflect.New(t.Elem())
-		for each := m.MapRange(); each.Next(); {
-			if key != nil {
-				k.Elem().SetIterKey(each)
-				bytes += key(k.UnsafePointer())
-			}
-			if value != nil {
-				v.Elem().SetIterValue(each)
-				bytes += value(v.UnsafePointer())
-			}
-		}
-		return bytes
+		return convert.MapBytes(n, entry) + maps.Sum(p, key, value)
 	}
 }
 

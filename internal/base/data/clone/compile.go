@@ -79,6 +79,11 @@ func isImmutable(t reflect.Type) bool {
 }
 
 func (c compiler) converted(t reflect.Type, conversion *convert.Conversion) (_ copier, ok bool) {
+	if conversion.Fields != nil {
+		if f, ok := c.listed(conversion.Fields); ok {
+			return f, true
+		}
+	}
 	if conversion.Clone != nil {
 		return func(p unsafe.Pointer, _ int) { conversion.Clone(p) }, true
 	}
@@ -129,6 +134,21 @@ func (c compiler) fields(t reflect.Type) (_ copier, ok bool) {
 	var all []fieldCopier
 	for f := range t.Fields() {
 		field, ok := c.field(f)
+		if !ok {
+			return nil, false
+		}
+		if field != nil {
+			all = append(all, fieldCopier{f.Offset, field})
+		}
+	}
+	return ofFields(all), true
+}
+
+// listed is fields for those of convert.Conversion.Fields.
+func (c compiler) listed(fields []reflect.StructField) (_ copier, ok bool) {
+	var all []fieldCopier
+	for _, f := range fields {
+		field, ok := c.compile(f.Type)
 		if !ok {
 			return nil, false
 		}

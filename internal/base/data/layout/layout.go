@@ -42,6 +42,12 @@ func (v Values) At(i int) unsafe.Pointer { return unsafe.Add(v.First, uintptr(i)
 // Field returns the field at an offset of each value.
 func (v Values) Field(offset uintptr) Values { return Values{unsafe.Add(v.First, offset), v.Stride} }
 
+// Slice is the layout of any slice.
+type Slice struct {
+	First    unsafe.Pointer
+	Len, Cap int
+}
+
 // Make returns n zero values.
 func (l *Layout) Make(n int) Values {
 	return Values{reflect.MakeSlice(reflect.SliceOf(l.Type), n, n).UnsafePointer(), l.Size}
