@@ -110,16 +110,45 @@ func (in dataset) group(
 	op.Groups = true
 	g := &group.Operator{Node: out.node, In: []*keyed.Side{side}, Out: out.typ, Call: f, Callback: "yield"}
 	g.Ordered = op.Exchange.Ordered
+	offset, columns := kv.Field(1).Offset, sync.OnceValue(by.columnsWithFields)
+	order := func(t *exec.Task) held.Order { return held.NewOrder(t, out.node, columns(), offset) }
 	if len(by) == 0 {
+		serializeValues(g, 0, op, nil)
 		op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error { return g.Run(t, to, src) }
 		return out, g
 	}
-	offset, columns := kv.Field(1).Offset, sync.OnceValue(by.columnsWithFields)
+	serializeValues(g, 0, op, order)
 	op.Given = []uint64{by.directions()}
 	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		return g.RunSorted(t, to, src, held.NewOrder(t, out.node, columns(), offset))
+		if serial := g.Serial[0]; serial != nil {
+			return g.RunSorted(t, to, src, held.Order{Key: serial.SortKey})
+		}
+		return g.RunSorted(t, to, src, order(t))
 	}
 	return out, g
+}
+
+// serializeValues makes the exchange of a grouping's input move serialized values, unless they are flat. Order is nil
+// unless the values are sorted.
+func serializeValues(g *group.Operator, input int, exchange *exec.Operator, order func(*exec.Task) held.Order) {
+	if g.In[input] == nil { // it has a mistake
+		return
+	}
+	serial := exec.SerialValues(g.In[input].Type, order != nil)
+	if serial == nil {
+		return
+	}
+	side := g.In[input].With(serial.Moved)
+	g.In[input], g.Serial[input] = side, serial
+	exchange.Moved = side.Type.Schema()
+	exchange.Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
+		var key exec.SortKey
+		if order != nil {
+			key = order(t).Key
+		}
+		s := keyed.NewScatterer(t, exchange.ID, port, partitions, side)
+		return serial.Collect(t, exchange.ID, key, s.Take, s.Finish)
+	}
 }
 
 // CoGroup calls f with each key that is in either input, together with its values in both, and returns everything that f yields. Values are
@@ -154,6 +183,9 @@ func (in inputs) coGroup(
 	out.op().Groups = true
 	g := &group.Operator{Node: out.node, In: sides[:], Out: out.typ, Call: f, Callback: "yield"}
 	g.Ordered = out.job.ops[out.op().Inputs[0]].Exchange.Ordered
+	for i, exchange := range out.op().Inputs {
+		serializeValues(g, i, out.job.ops[exchange], nil)
+	}
 	out.op().Join = func(t *exec.Task, left, right exec.Source, to exec.Stream) error { return g.Run(t, to, left, right) }
 	return out, g
 }

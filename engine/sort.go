@@ -51,17 +51,17 @@ func (in dataset) sortBy(typ reflect.Type, by criteria) dataset {
 	}
 
 	op = sorted.op()
-	columns := sync.OnceValue(by.columnsWithFields)
-	op.Moved, op.Sides, op.Given = sorted.typ.Schema(), []int{bounds.node}, []uint64{by.directions()}
+	x, columns := sorting.NewExchange(sorted.node, sorted.typ), sync.OnceValue(by.columnsWithFields)
+	op.Moved, op.Sides, op.Given = x.Schema(), []int{bounds.node}, []uint64{by.directions()}
 	op.Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
 		var between exec.Records
 		if partitions > 1 {
 			between = exec.ReadSideInput(t, bounds.node, bounds.typ)
 		}
-		return sorting.WriteRanges(t, sorted.node, port, sorted.typ, by.key(t, sorted.node), between)
+		return x.Write(t, port, by.key(t, sorted.node), between)
 	}
 	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		return sorting.Sort(t, sorted.node, src, sorted.typ, held.NewOrder(t, sorted.node, columns(), 0), to)
+		return x.Pull(t, src, held.NewOrder(t, sorted.node, columns(), 0), to)
 	}
 	return sorted
 }
@@ -76,13 +76,14 @@ func Shuffle[T any](in Dataset[T], seed uint64) Dataset[T] {
 func (in dataset) shuffle(typ reflect.Type, seed uint64) dataset {
 	out := in.exchange("Shuffle", typ, plan.MakesOrder, plan.Shuffle{Partitioning: plan.ByHash, Ordered: true}, nil)
 	op := out.op()
-	op.Moved, op.Given, op.Permutes = out.typ.Schema(), []uint64{seed}, true
+	x := sorting.NewExchange(op.ID, out.typ)
+	op.Moved, op.Given, op.Permutes = x.Schema(), []uint64{seed}, true
 	key := func(t *exec.Task) exec.SortKey { return sorting.HashKey(t, op.ID, out.typ, op.Given[0]) }
 	op.Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
-		return sorting.WriteUniform(t, op.ID, port, out.typ, key(t), partitions)
+		return x.Write(t, port, key(t), sorting.UniformBounds(partitions))
 	}
 	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		return sorting.Sort(t, op.ID, src, out.typ, held.Order{Key: key(t)}, to)
+		return x.Pull(t, src, held.Order{Key: key(t)}, to)
 	}
 	return out
 }

@@ -371,6 +371,7 @@ var steps = []step{
 // Each step is also the body of a loop, with the other stream as its state or beside it.
 func init() {
 	steps = append(steps, mapReduceSteps...)
+	steps = append(steps, valueSteps...)
 	for _, body := range slices.Clone(steps) {
 		if body.name != "Checkpoint" {
 			steps = append(steps, step{"Iterate " + body.name, func(s, other stream) stream { return iterated(body, s, other) }})

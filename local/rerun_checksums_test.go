@@ -147,6 +147,10 @@ func TestLossOfTheSameRecords(t *testing.T) {
 	for name, declare := range map[string]func(job *engine.Job) lines{
 		"count":       func(job *engine.Job) lines { return asLines(engine.Count(keys(job))) },
 		"nested rows": func(job *engine.Job) lines { return asLines(engine.Shuffle(rows(job), 1)) },
+		"grouped maps": func(job *engine.Job) lines {
+			return asLines(engine.GroupByKey(engine.KeyBy(rows(job), func(r row) int64 { return r.N / 3 }), func(_ int64, all iter.Seq[row]) iter.Seq[row] { return all }))
+		},
+		"maps in columns": func(job *engine.Job) lines { return asLines(engine.Repartition(rows(job), 3)) },
 		"first of each key": func(job *engine.Job) lines {
 			return asLines(engine.DistinctBy(rows(job), func(r row) string { return r.Key }))
 		},

@@ -36,7 +36,7 @@ const (
 
 // NewFeed returns the feed of a node whose function gets a callback with the given name.
 func NewFeed(t *Task, node int, name string, typ *Type, to Stream) *Feed {
-	f := &Feed{Output: *NewOutput(t, node, typ, to), name: name}
+	f := &Feed{Output: *newResults(t, node, typ, to), name: name}
 	t.feeds = append(t.feeds, f)
 	return f
 }
@@ -56,13 +56,9 @@ func (f *Feed) place() {
 	f.placed = f.n
 }
 
-// pass passes on a full vector while the function runs.
+// pass follows a record that may have filled the vector. It passes that on while the function runs.
 func (f *Feed) pass() bool {
-	f.place()
-	f.task.PublishTicks()
-	f.task.emitting++
-	defer f.task.emitted(f.task.ticks)
-	more := f.Flush()
+	more := f.waits() || f.flushInFunction()
 	if f.at != inConsumer {
 		return f.refuse() // another goroutine has been here in the meantime
 	}
@@ -70,6 +66,14 @@ func (f *Feed) pass() bool {
 		f.at = stopped
 	}
 	return more
+}
+
+func (f *Feed) flushInFunction() bool {
+	f.place()
+	f.task.PublishTicks()
+	f.task.emitting++
+	defer f.task.emitted(f.task.ticks)
+	return f.Flush()
 }
 
 // End follows each call of the function. It reports whether the consumer wants more.

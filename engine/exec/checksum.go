@@ -50,6 +50,12 @@ func (t *Task) summer(d plan.Dataset) *Summer {
 // An operator must not save work by writing rows that depend on timing or memory then.
 func (t *Task) Repeatable() bool { return len(t.Summers) > 0 }
 
+// hashesRows reports whether the run computes a checksum from the batches that it writes. Equal records must have
+// equal bytes then, so maps are sorted. Checksums of Go values do not depend on the order of a map.
+func (t *Task) hashesRows() bool {
+	return slices.ContainsFunc(t.Summers, func(s *Summer) bool { return !s.Fork && t.program[s.Node].Covers.Input == nil })
+}
+
 // writeSummed returns the consumer of the writing side of an exchange.
 func (t *Task) writeSummed(op *Operator, port Port) Stream {
 	s, partitions := t.summer(plan.Dataset{Node: op.ID}), t.Partitions(op.ID)

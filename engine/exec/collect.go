@@ -96,7 +96,7 @@ type collector struct {
 // is faster than copying its maps or messages, but slower than copying short lists.
 func (c *collector) encodeBorrowed(node int) {
 	c.atOnce = c.task.Borrows(node, c.typ)
-	if c.atOnce && c.typ.flatLists {
+	if c.atOnce && c.typ.lists != nil {
 		c.clone = c.typ.Clone
 	}
 }
@@ -117,7 +117,7 @@ func (c *collector) stream(node int, finish func() error) Stream {
 
 func (c *collector) consume(v Vector) bool {
 	recs, n := c.typ.Values(v.First), len(v.Rows)
-	if c.atOnce && c.clone == nil && c.exact == nil && n == 1 { // there is nothing to cut, so its size does not matter
+	if c.atOnce && !v.Owned && c.clone == nil && c.exact == nil && n == 1 { // there is nothing to cut, so its size does not matter
 		c.task.MaybeYield()
 		c.take(v.First, 1)
 		return true
@@ -132,7 +132,7 @@ func (c *collector) consume(v Vector) bool {
 		if !small {
 			some = c.countLarge(c.typ.Values(first), some)
 		}
-		c.add(first, some, c.bytes > before)
+		c.add(first, some, c.bytes > before, v.Owned)
 		if done += some; c.taken+c.n == c.most || c.bytes >= VectorBytes {
 			c.flush()
 		}
@@ -150,16 +150,16 @@ func (c *collector) countLarge(recs layout.Values, n int) (seen int) {
 	return seen
 }
 
-// add adds records that belong to the vector. Large says that some of them are.
-func (c *collector) add(first unsafe.Pointer, n int, large bool) {
+// add adds records that belong to the vector. Large says that some of them are; for owned, see Vector.Owned.
+func (c *collector) add(first unsafe.Pointer, n int, large, owned bool) {
 	isCheap := !large && n < longVector
 	switch {
-	case c.clone != nil && (isCheap || !c.atOnce):
+	case !owned && c.clone != nil && (isCheap || !c.atOnce):
 		c.task.Enter(c.node)
 		c.typ.CopyAll(c.recs.At(c.n), first, n)
 		c.clone.Each(c.typ.Values(c.recs.At(c.n)), n)
 		c.n += n
-	case c.atOnce || n >= longVector:
+	case !owned && c.atOnce || n >= longVector:
 		c.handOver()
 		c.taken += n
 		c.take(first, n)

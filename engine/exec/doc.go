@@ -23,6 +23,7 @@
 //     Task.Borrows, Collect and Encoder.AddInput.
 //   - A function that may be called several times for one record, such as the key of a sort, always gets a copy.
 //
+// The linker's answer is the worst case: a vector says if its records are copies (Vector.Owned).
 // Flat records need none of this, and a chain of functions with one reader each copies nothing.
 //
 // # Views

@@ -108,6 +108,9 @@ func NewBatcher(t *Task, node int, port Port, codec *batch.RowCodec) *Batcher {
 	if Copies(port) {
 		allocator = recycled
 	}
+	if !t.hashesRows() {
+		codec = codec.Unsorted()
+	}
 	b := &Batcher{task: t, node: node, port: port, builder: codec.NewBuilder(allocator), limit: BatchBytes}
 	t.atEnd = append(t.atEnd, b.builder.Release, recycled.release)
 	return b

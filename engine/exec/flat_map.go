@@ -13,7 +13,7 @@ type Expander func(f *Feed) (call func(rec unsafe.Pointer))
 //
 //go:noinline
 func Yielding[U any](f *Feed) func(U) bool {
-	recs, texts := unsafe.Slice((*U)(f.recs.First), f.most), f.typ.texts
+	recs, texts := unsafe.Slice((*U)(f.recs.First), f.recs.rows), f.typ.texts
 	return func(u U) bool {
 		if f.at != inFunction {
 			return f.refuse()
@@ -27,7 +27,7 @@ func Yielding[U any](f *Feed) func(U) bool {
 		} else {
 			f.bytes += textBytes(unsafe.Pointer(&recs[n]), texts)
 		}
-		if n+1 == len(recs) || f.bytes >= VectorBytes {
+		if n+1 >= f.most || f.bytes >= VectorBytes {
 			return f.pass()
 		}
 		if atomic.LoadUint32(&f.at) != inConsumer { // the compiler must not assume that nothing has changed it

@@ -49,14 +49,14 @@ func TestProfileLabels(t *testing.T) {
 		var got []string
 		note := func() { got = append(got, currentOperator(t)) }
 		job := engine.NewJob("test")
-		lists := engine.FlatMap(engine.Range(job, 0, 1), func(n int64) iter.Seq[[]int64] {
-			return func(yield func([]int64) bool) {
+		pointers := engine.FlatMap(engine.Range(job, 0, 1), func(n int64) iter.Seq[*int64] {
+			return func(yield func(*int64) bool) {
 				note()
-				yield([]int64{n}) // a list is passed on at once
+				yield(&n) // a pointer is passed on at once
 				note()
 			}
 		})
-		keyed := engine.Map(lists, func([]int64) engine.KV[int, int] { note(); return engine.Pair(0, 0) })
+		keyed := engine.Map(pointers, func(*int64) engine.KV[int, int] { note(); return engine.Pair(0, 0) })
 		write(engine.Reduce(engine.Union(keyed, keyed), func(a, _ int) int { note(); return a }))
 		err := newJobRunner(t, job).run(0, func(task *exec.Task) exec.Source {
 			task.Profile = profile

@@ -139,8 +139,9 @@ func (l *linker) probe(exchange int) Stream {
 // tee feeds each vector to all of outs, until none of them wants more.
 func tee(outs []Stream) Stream {
 	return Stream{Consume: func(v Vector) bool {
-		more := false
+		more, owned := false, v.Owned
 		for i := range outs {
+			v.Owned = owned && i == len(outs)-1 // see traceOwnership
 			if o := &outs[i]; o.Consume != nil && o.Consume(v) {
 				more = true
 			} else {

@@ -70,19 +70,47 @@ func Keying[K, T any](key func(T) K) Mapper {
 
 // Map returns the stream that feeds a function's result for each record to another stream.
 func Map(t *Task, node int, from, typ *Type, f Mapper, to Stream) Stream {
-	out := NewOutput(t, node, typ, to)
+	out := newResults(t, node, typ, to)
 	return Stream{Consume: func(v Vector) bool {
 		t.op = node
 		for at := 0; at < len(v.Rows); {
-			some := v.cut(from, at, min(at+out.most, len(v.Rows)))
-			out.n, out.bytes = f(t, some, out.recs.First, typ.texts)
-			at += copy(out.rows[:out.n], some.Rows)
+			at += out.addMapped(f, v.cut(from, at, min(at+out.most, len(v.Rows))))
+			if (!out.waits() || at == len(v.Rows)) && !out.Flush() {
+				return false
+			}
+		}
+		return true
+	}}
+}
+
+// Project is Map for a function that changes nothing, and whose results point only to what its records point to. These
+// are valid as long as the records' vector, so they are passed on together, whatever their type.
+func Project(t *Task, node int, from, typ *Type, f Mapper, to Stream) Stream {
+	out := NewOutput(t, node, typ, to)
+	out.most, out.extents = t.vectorRows(typ), nil
+	out.recs = typ.newBuffer(out.most)
+	return Stream{Consume: func(v Vector) bool {
+		t.op = node
+		for at := 0; at < len(v.Rows); {
+			at += out.addMapped(f, v.cut(from, at, min(at+out.most, len(v.Rows))))
+			if v.Owned {
+				out.owned = out.n
+			}
 			if !out.Flush() {
 				return false
 			}
 		}
 		return true
 	}}
+}
+
+// addMapped adds the results of a function for the first records of a vector, and returns their number.
+func (o *Output) addMapped(f Mapper, v Vector) int {
+	n, bytes := f(o.task, v, o.Next(), o.typ.texts)
+	copy(o.rows[o.n:], v.Rows[:n])
+	o.n += n
+	o.bytes += bytes
+	return n
 }
 
 // Selector copies the records of a vector for which a function is true to out, and their rows to rows. It returns their number.
@@ -108,17 +136,19 @@ func Selecting[T any](keep func(T) bool) Selector {
 
 // Filter returns the stream that feeds the records that keep selects to another stream.
 func Filter(t *Task, node int, typ *Type, keep Selector, to Stream) Stream {
-	out := NewOutput(t, node, typ, to)
+	out := newResults(t, node, typ, to)
 	out.extents = nil
 	return Stream{Wants: to.Wants, Consume: func(v Vector) bool {
 		t.op = node
 		for at := 0; at < len(v.Rows); at += out.most {
-			out.n = keep(t, v.cut(typ, at, min(at+out.most, len(v.Rows))), out.recs.First, out.rows[:])
-			if !out.Flush() {
+			kept := keep(t, v.cut(typ, at, min(at+out.most, len(v.Rows))), out.Next(), out.rows[out.n:])
+			out.n += kept
+			isWaiting := out.n > 0 && (kept == 0 || out.waits())
+			if !isWaiting && !out.Flush() {
 				return false
 			}
 		}
-		return true
+		return out.n == 0 || out.Flush()
 	}}
 }
 
@@ -169,7 +199,7 @@ func MapBatches(t *Task, node int, from, typ *Type, f func(arrow.Record) (arrow.
 			t.Advance()
 			t.op = node
 			d.Read(rows.First, at, n)
-			more = to.Consume(Vector{rows.First, noRows[:n]})
+			more = to.Consume(NewVector(rows.First, n))
 			rows.used(n)
 		}
 		if due {

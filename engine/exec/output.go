@@ -14,7 +14,7 @@ type Output struct {
 	node int
 	typ  *Type
 	to   func(Vector) bool
-	most int  // records in a vector
+	most int  // records that may be made before the next call of waits or Flush
 	more bool // to wants more
 
 	recs  vectorBuffer
@@ -22,7 +22,10 @@ type Output struct {
 	n     int
 	bytes int // of the strings in recs
 
-	// extents are those of the type, whose vectors have one record if there are any. A filter has none, as its records have been counted.
+	lists *listCopier // nil unless records may wait as copies
+	owned int         // how many of recs are known to be Owned
+
+	// extents are those of the type, and count for the last record. A filter has none, as its records have been counted.
 	extents []extent
 	level   int64 // see Task.countMade
 }
@@ -31,6 +34,34 @@ type Output struct {
 func NewOutput(t *Task, node int, typ *Type, to Stream) *Output {
 	most := t.vectorLimit(typ)
 	return &Output{task: t, node: node, typ: typ, to: to.Consume, most: most, more: true, recs: typ.newBuffer(most), rows: noRows, extents: typ.extents}
+}
+
+// newResults is NewOutput for the results of a function, after each of which its owner calls waits.
+func newResults(t *Task, node int, typ *Type, to Stream) *Output {
+	o := NewOutput(t, node, typ, to)
+	if rows := t.vectorRows(typ); typ.lists != nil && rows > 1 {
+		o.lists, o.recs = newListCopier(typ.lists), typ.newBuffer(rows)
+	}
+	return o
+}
+
+// waits follows a function's result, and reports whether that can wait for the next one. The function may use the
+// memory of its slices again, so these have to be copied then. The caller calls Flush otherwise.
+func (o *Output) waits() bool {
+	if o.lists == nil {
+		return false
+	}
+	last := o.recs.At(o.n - 1)
+	if !o.lists.copy(last) {
+		return false
+	}
+	o.owned++
+	bytes := o.bytes + extentBytes(last, o.extents)
+	if o.n == o.recs.rows || bytes >= VectorBytes {
+		return false
+	}
+	o.bytes = bytes
+	return true
 }
 
 // More reports whether the consumer wants more records.
@@ -121,16 +152,19 @@ func (o *Output) Select(v Vector, numbers []int32) bool {
 
 // Flush passes on the records. It returns false if no more are wanted.
 func (o *Output) Flush() bool {
-	t, n, bytes := o.task, o.n, o.bytes
-	o.n, o.bytes = 0, 0
+	t, n, bytes, owned := o.task, o.n, o.bytes, o.owned == o.n
+	o.n, o.bytes, o.owned = 0, 0, 0
 	if n == 0 || !o.more {
 		o.recs.used(n)
 		return o.more
 	}
 	t.MaybeYield() // a function may emit records endlessly
-	row, due := t.row, t.countMade(&o.level, bytes+extentBytes(o.recs.First, o.extents))
-	if o.more = o.to(Vector{o.recs.First, o.rows[:n]}); due {
+	row, due := t.row, t.countMade(&o.level, bytes+extentBytes(o.recs.At(n-1), o.extents))
+	if o.more = o.to(Vector{o.recs.First, o.rows[:n], owned}); due {
 		t.dropViews()
+	}
+	if o.lists != nil {
+		o.lists.separate()
 	}
 	if t.op, t.row = o.node, row; o.typ.plain {
 		o.recs.used(n)

@@ -49,6 +49,9 @@ func (l *linker) owning(node int, typ *Type, to Stream) Stream {
 	}
 	var copies vectorBuffer
 	to.Consume = func(v Vector) bool {
+		if v.Owned {
+			return consume(v)
+		}
 		n := len(v.Rows)
 		if n > copies.rows {
 			copies = typ.newBuffer(n)
@@ -59,7 +62,7 @@ func (l *linker) owning(node int, typ *Type, to Stream) Stream {
 			t.row = int(row)
 			typ.Clone(copies.At(i))
 		}
-		more := consume(Vector{copies.First, v.Rows})
+		more := consume(Vector{copies.First, v.Rows, true})
 		typ.Clear(copies.First, n)
 		return more
 	}

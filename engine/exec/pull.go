@@ -27,7 +27,7 @@ func Pull(t *Task, src Source, typ *Type, to Stream) error {
 				later[i] = int32(from + i)
 			}
 		}
-		current, t.row = Vector{first, rows[:n]}, -1 // t.record must not get a row of the vector before
+		current, t.row = Vector{First: first, Rows: rows[:n]}, -1 // t.record must not get a row of the vector before
 		return to.Consume(current)
 	})
 	if err != nil {

@@ -2,7 +2,6 @@ package exec
 
 import (
 	"reflect"
-	"slices"
 	"sync"
 	"unsafe"
 
@@ -24,13 +23,12 @@ type Type struct {
 	check func(arrow.Record) error // may be nil: see Checked
 	texts []uintptr                // the offsets of the strings, if the type is plain
 	// plain is set if records point to nothing but strings. Others may point to memory that the job's function uses again for
-	// its next result, so they are passed on one at a time.
+	// its next result, so they are passed on one at a time, or copied: see Output.waits.
 	plain bool
 	// extents are the strings and slices of a type that has other pointers than strings.
 	extents []extent
-	copies  bool // decoding allocates
-	// flatLists is set if all that can change in a record are slices, whose elements can't.
-	flatLists bool
+	copies  bool   // decoding allocates
+	lists   []list // see listsOf
 }
 
 // TypeOf returns the type of records. The error says why there can't be such records.
@@ -83,18 +81,9 @@ func bareType(t reflect.Type) *Type {
 		Clone: clone.Of(t),
 	}
 	if !only {
-		typ.extents, typ.flatLists = extentsOf(t), hasFlatLists(t)
+		typ.extents, typ.lists = extentsOf(t), listsOf(t)
 	}
 	return typ
-}
-
-func hasFlatLists(t reflect.Type) bool {
-	return !slices.ContainsFunc(layout.Leaves(t, nil), func(f reflect.StructField) bool {
-		if f.Type.Kind() == reflect.Slice {
-			return clone.Of(f.Type.Elem()) != nil
-		}
-		return clone.Of(f.Type) != nil
-	})
 }
 
 // Codec returns the codec of the records.

@@ -28,14 +28,16 @@ type Vector struct {
 	First unsafe.Pointer
 	// Rows has the row of the source's batch that each record came from, for Task.SetRow. Its length is the number of records.
 	Rows []int32
+	// Owned is set if the records are Owned, whatever the linker has traced: they are copies.
+	Owned bool
 }
 
 // NewVector returns n adjacent records that come from no row of a batch.
-func NewVector(first unsafe.Pointer, n int) Vector { return Vector{first, noRows[:n]} }
+func NewVector(first unsafe.Pointer, n int) Vector { return Vector{First: first, Rows: noRows[:n]} }
 
 // cut returns the records from one up to another.
 func (v Vector) cut(typ *Type, from, to int) Vector {
-	return Vector{typ.Values(v.First).At(from), v.Rows[from:to]}
+	return Vector{typ.Values(v.First).At(from), v.Rows[from:to], v.Owned}
 }
 
 // vectorBuffer is the memory of an operator's vectors, which it fills again and again.
@@ -108,6 +110,11 @@ func (t *Task) vectorLimit(typ *Type) int {
 	if !typ.plain {
 		return 1
 	}
+	return t.vectorRows(typ)
+}
+
+// vectorRows returns how many records of a type an operator puts into a vector.
+func (t *Task) vectorRows(typ *Type) int {
 	return min(t.blamedRows(), max(VectorBytes/max(int(typ.Size), 1), 1))
 }
 

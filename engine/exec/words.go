@@ -14,7 +14,7 @@ import (
 func Words(t *Task, node int, to Stream) Stream {
 	s := &wordSplitter{out: func(words []string, rows []int32) bool {
 		t.MaybeYield()
-		return to.Consume(Vector{unsafe.Pointer(&words[0]), rows})
+		return to.Consume(Vector{First: unsafe.Pointer(&words[0]), Rows: rows})
 	}}
 	return Stream{Consume: func(v Vector) bool {
 		t.op = node

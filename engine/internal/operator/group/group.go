@@ -20,6 +20,8 @@ type Operator struct {
 	In   []*keyed.Side // one or two
 	Out  *exec.Type
 	Call Grouper
+	// Serial has the form of each input whose values are serialized. Its side is that of the moved records then.
+	Serial [2]*exec.Serial
 	// Ordered makes keys come in increasing order. Otherwise they come in the order of their hashes, which is the same in every run.
 	Ordered bool
 	// Callback is the name of the function that takes the results, for messages.
@@ -59,7 +61,7 @@ func (g *Operator) run(t *exec.Task, to exec.Stream, srcs []exec.Source, order h
 		if err != nil {
 			return err
 		}
-		streams[i] = newGroupStream(t, g.In[i].Type, cursor)
+		streams[i] = newGroupStream(t, g.In[i].Type, g.Serial[i], cursor)
 	}
 	g.feed(t, streams[0], streams[1], order.Key == nil, to)
 	for _, in := range inputs {

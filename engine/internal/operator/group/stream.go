@@ -18,13 +18,35 @@ type groupStream struct {
 	number int              // of the group
 	read   int64            // how many of its records the cursor has returned
 	ranged bool             // the group's values have been asked for
+
+	reader  *exec.SerialReader // nil unless the values are serialized
+	decoded unsafe.Pointer     // the record that reader has decoded last
 }
 
-// newGroupStream returns a stream at its first group.
-func newGroupStream(t *exec.Task, typ *exec.Type, cursor groupCursor) *groupStream {
-	s := &groupStream{task: t, value: typ.Type.Field(1), cursor: cursor}
+// newGroupStream returns a stream at its first group. Serial may be nil.
+func newGroupStream(t *exec.Task, typ *exec.Type, serial *exec.Serial, cursor groupCursor) *groupStream {
+	s := &groupStream{task: t, cursor: cursor}
+	if serial != nil {
+		typ = serial.Records
+		s.reader, s.decoded = serial.NewReader(t), typ.Make(1).First
+	}
+	s.value = typ.Type.Field(1)
 	s.next()
 	return s
+}
+
+// valueOf returns the value of one of the cursor's records. It is valid until the next call.
+func (s *groupStream) valueOf(rec unsafe.Pointer) unsafe.Pointer {
+	if s.reader != nil {
+		return s.decode(rec)
+	}
+	return unsafe.Add(rec, s.value.Offset)
+}
+
+func (s *groupStream) decode(rec unsafe.Pointer) unsafe.Pointer {
+	s.reader.Records.Clear(s.decoded, 1)
+	s.reader.Read(s.decoded, rec)
+	return unsafe.Add(s.decoded, s.value.Offset)
 }
 
 // next moves to the next group. It skips values of this one that have not been ranged over.
@@ -66,7 +88,7 @@ func Seq[V any](v Values) iter.Seq[V] {
 		s := v.stream
 		for recs := v.begin(); len(recs) > 0; recs = s.more() {
 			for _, rec := range recs {
-				if s.task.Advance(); !yield(*(*V)(unsafe.Add(rec, s.value.Offset))) {
+				if s.task.Advance(); !yield(*(*V)(s.valueOf(rec))) {
 					return
 				}
 				v.mustBeCurrent()
@@ -100,7 +122,7 @@ func (v Values) Each(f func(value unsafe.Pointer) bool) {
 	for ; len(recs) > 0; recs = s.more() {
 		for _, rec := range recs {
 			s.task.Advance()
-			if !f(unsafe.Add(rec, s.value.Offset)) {
+			if !f(s.valueOf(rec)) {
 				return
 			}
 			v.mustBeCurrent()

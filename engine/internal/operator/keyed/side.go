@@ -35,6 +35,13 @@ func NewSide(typ *exec.Type, key []batch.KeyField, valid []uintptr) (*Side, erro
 	return s, nil
 }
 
+// With returns the side of other records, which have the key in the same place.
+func (s *Side) With(typ *exec.Type) *Side {
+	other := *s
+	other.Type = typ
+	return &other
+}
+
 // HasKey reports whether all fields of a record's key have values.
 func (s *Side) HasKey(rec unsafe.Pointer) bool { return Present(rec, s.Valid) }
 

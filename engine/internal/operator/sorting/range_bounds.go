@@ -72,26 +72,26 @@ func Bounds(t *exec.Task, node int, src exec.Source, samples *exec.Type, partiti
 	})
 }
 
-// WriteRanges returns the stream that writes records to the partitions between bounds, which are in order.
-func WriteRanges(t *exec.Task, node int, port exec.Port, typ *exec.Type, key exec.SortKey, bounds exec.Records) exec.Stream {
-	return writeRanges(t, node, port, typ, key, bounds, 0)
-}
-
 // Keep returns the stream that writes records to the optional exchange of a sort, in their order. It has no use for their keys, but computes
 // them: only here can a failure of the key's function be traced to a record of the input.
 func Keep(t *exec.Task, node int, port exec.Port, typ *exec.Type, key exec.SortKey) exec.Stream {
-	return writeRanges(t, node, port, typ, key, exec.Records{}, uint32(t.KeptPartition(node)))
+	partition := uint32(t.KeptPartition(node))
+	var scratch []byte
+	return writeEach(t, node, port, typ, func(rec unsafe.Pointer) uint32 {
+		scratch = key(scratch[:0], rec)
+		return partition
+	})
 }
 
-// writeRanges is WriteRanges for partitions that begin with the number lowest.
-func writeRanges(t *exec.Task, node int, port exec.Port, typ *exec.Type, key exec.SortKey, bounds exec.Records, lowest uint32) exec.Stream {
+// rangeOf returns the function that finds the partition of a record that the task writes to a node.
+func rangeOf(t *exec.Task, node int, key exec.SortKey, bounds exec.Records) func(rec unsafe.Pointer) uint32 {
 	r := newRanges(unsafe.Slice((*Bound)(bounds.First), bounds.Len))
 	place := t.Place(node, t.Origin)
 	var scratch []byte
-	return writeEach(t, node, port, typ, func(rec unsafe.Pointer) uint32 {
+	return func(rec unsafe.Pointer) uint32 {
 		scratch = append(key(scratch[:0], rec), place...)
-		return lowest + r.partition(scratch)
-	})
+		return r.partition(scratch)
+	}
 }
 
 // ranges finds the partition of a key.

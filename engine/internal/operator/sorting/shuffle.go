@@ -34,12 +34,12 @@ func HashKey(t *exec.Task, node int, typ *exec.Type, seed uint64) exec.SortKey {
 	}
 }
 
-// WriteUniform is WriteRanges for uniformly distributed keys, whose ranges need no sample.
-func WriteUniform(t *exec.Task, node int, port exec.Port, typ *exec.Type, key exec.SortKey, partitions int) exec.Stream {
+// UniformBounds returns the bounds of uniformly distributed keys, which need no sample.
+func UniformBounds(partitions int) exec.Records {
 	width := math.MaxUint64 / uint64(partitions)
 	bounds := make([]Bound, partitions-1)
 	for i := range bounds {
 		bounds[i].Key = binary.BigEndian.AppendUint64(nil, uint64(i+1)*width)
 	}
-	return WriteRanges(t, node, port, typ, key, exec.Records{First: unsafe.Pointer(unsafe.SliceData(bounds)), Len: len(bounds)})
+	return exec.Records{First: unsafe.Pointer(unsafe.SliceData(bounds)), Len: len(bounds)}
 }
