@@ -2,7 +2,7 @@ package agg
 
 import (
 	"reflect"
-	"sort"
+	"slices"
 	"unsafe"
 
 	"fletch/engine/internal/field"
@@ -14,34 +14,64 @@ import (
 // engine.ProcessGroups with an order. To list whole records, pass the input itself instead of a field. The values of
 // one key have to fit into memory.
 func List[V any](into *[]V, of *V) Column {
-	add := func(list *[]V, value V, _ bool) { *list = append(*list, value) }
-	merge := func(list *[]V, other []V, _ bool) { *list = append(*list, other...) }
-	state := fold.State{Type: reflect.TypeFor[[]V](), Add: ofField(aggregate.Each(add)), Merge: aggregate.Each(merge)}
+	add := func(f aggregate.Folding) {
+		for i := 0; i < len(f.Fresh); {
+			i = appendRun((*[]V)(f.Acc(i)), &f, i)
+		}
+	}
+	merge := func(list *[]V, other []V, _ bool) { *list = concat(*list, other) }
+	state := fold.State{Type: reflect.TypeFor[[]V](), Add: ofField(add), Merge: aggregate.Each(merge)}
 	return collection("List", into, of, state, func(list *[]V) []V { return *list })
+}
+
+// appendRun appends a value of a folding to a list, and the next ones as far as they have the same accumulator. It
+// returns the number of the value after them.
+func appendRun[V any](list *[]V, f *aggregate.Folding, from int) (end int) {
+	at, _, values := f.Parts()
+	end = from + 1
+	for end < len(at) && at[end] == at[from] {
+		end++
+	}
+	all := slices.Grow(*list, end-from)
+	for i := from; i < end; i++ {
+		all = append(all, *(*V)(values.At(i)))
+	}
+	*list = all
+	return end
+}
+
+// concat joins two lists that a fold owns.
+func concat[V any](list, other []V) []V {
+	if len(list) == 0 {
+		return other
+	}
+	return append(list, other...)
 }
 
 // Set is the different values, in increasing order. They are compared as keys are, and of equal ones it has the first.
 // The different values of one key have to fit into memory.
 func Set[V any](into *[]V, of *V) Column {
-	order, err := fold.OrderOf(reflect.TypeFor[V]())
+	loops, err := fold.SetOf(reflect.TypeFor[V]())
 	add := func(f aggregate.Folding) {
-		before := order.NewBefore()
-		for i := range f.Fresh {
-			(*set[V])(f.Acc(i)).add((*V)(f.Value(i)), before)
+		for i := 0; i < len(f.Fresh); {
+			s := (*set[V])(f.Acc(i))
+			i = appendRun(&s.Values, &f, i)
+			s.limit(&loops)
 		}
 	}
-	merge := func(f aggregate.Folding) {
-		before := order.NewBefore()
-		for i := range f.Fresh {
-			others := (*set[V])(f.Value(i)).Values
-			for k := range others {
-				(*set[V])(f.Acc(i)).add(&others[k], before)
-			}
+	merge := func(s *set[V], other set[V], _ bool) {
+		if len(s.Values) == 0 {
+			s.Distinct = other.Distinct
 		}
+		s.Values = concat(s.Values, other.Values)
+		s.limit(&loops)
 	}
-	state := fold.State{Type: reflect.TypeFor[set[V]](), Add: ofField(add), Merge: merge, Exact: order.Exact}
+	state := fold.State{Type: reflect.TypeFor[set[V]](), Add: ofField(add), Merge: aggregate.Each(merge), Exact: loops.Exact}
 	c := collection("Set", into, of, state, func(s *set[V]) []V {
-		s.compact(order.NewBefore())
+		s.compact(&loops)
+		if len(s.Values) > 1 {
+			loops.Sort(unsafe.Pointer(&s.Values[0]), len(s.Values))
+		}
 		return s.Values
 	})
 	c.Err = err
@@ -63,43 +93,28 @@ func collection[V, S any](name string, into *[]V, of *V, state fold.State, value
 	return c
 }
 
-// set is the accumulator of Set. A slice crosses the shuffle much faster than a map, and can hold any type.
+// set is the accumulator of Set. A slice crosses the shuffle much faster than a map, and can hold any type. Adding to it
+// touches only its end, and the duplicates are removed from time to time.
 type set[V any] struct {
 	Values []V
-	// Sorted is how many of the first values are different and in order. The others are not among those, but may repeat.
-	Sorted int
+	// Distinct is how many of the first values are known to differ. Stored checkpoints depend on the column's name.
+	Distinct int `fletch:"Sorted"`
 }
 
-// minUnsorted is how many new values a set collects at least before it sorts them.
-const minUnsorted = 8
+// minNew is how many new values a set collects at least before it removes duplicates.
+const minNew = 32
 
-func (s *set[V]) add(value *V, before fold.Before) {
-	v := unsafe.Pointer(value)
-	at := sort.Search(s.Sorted, func(i int) bool { return !before(unsafe.Pointer(&s.Values[i]), v) })
-	if at < s.Sorted && !before(v, unsafe.Pointer(&s.Values[at])) {
-		return
-	}
-	s.Values = append(s.Values, *value)
-	if len(s.Values) >= 2*s.Sorted+minUnsorted {
-		s.compact(before)
+// limit removes the duplicates if they may be most of the values.
+func (s *set[V]) limit(loops *fold.Set) {
+	if len(s.Values) >= 2*s.Distinct+minNew {
+		s.compact(loops)
 	}
 }
 
-// compact sorts all values, and keeps the first of equal ones.
-func (s *set[V]) compact(before fold.Before) {
-	all := s.Values
-	if len(all) == s.Sorted {
-		return
+// compact keeps the first of equal values.
+func (s *set[V]) compact(loops *fold.Set) {
+	if len(s.Values) > s.Distinct {
+		s.Distinct = loops.Distinct(unsafe.Pointer(&s.Values[0]), len(s.Values))
+		s.Values = slices.Delete(s.Values, s.Distinct, len(s.Values))
 	}
-	less := func(i, k int) bool { return before(unsafe.Pointer(&all[i]), unsafe.Pointer(&all[k])) }
-	sort.SliceStable(all, less)
-	kept := 1
-	for i := 1; i < len(all); i++ {
-		if less(kept-1, i) {
-			all[kept] = all[i]
-			kept++
-		}
-	}
-	clear(all[kept:])
-	s.Values, s.Sorted = all[:kept], kept
 }

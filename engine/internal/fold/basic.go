@@ -25,6 +25,7 @@ type Basic struct {
 	Floats func(dst []float64, values layout.Values)
 	// Before orders two values, with NaN last.
 	Before func(a, b unsafe.Pointer) bool
+	set    Set // see SetOf
 }
 
 // Of returns the folds of t. They are compiled once for all jobs, for Go's basic types: a value of t has the same layout as its
@@ -52,7 +53,9 @@ func Of(t reflect.Type) Basic {
 	case reflect.Float64:
 		return numbers[float64](addFloat[float64], true)
 	case reflect.String:
-		return ordered(before[string])
+		texts := ordered(before[string])
+		texts.set = basicSet[string]()
+		return texts
 	}
 	switch {
 	case t.Kind() == reflect.Struct && t.ConvertibleTo(reflect.TypeFor[time.Time]()):
@@ -87,6 +90,9 @@ func MergeMeans(f aggregate.Folding) {
 func numbers[E number](sum aggregate.Folder, inexact bool) Basic {
 	all := ordered(before[E])
 	all.add, all.Inexact = sum, inexact
+	if !inexact {
+		all.set = basicSet[E]()
+	}
 	all.Min = func(f aggregate.Folding) {
 		for i, fresh := range f.Fresh {
 			if least, v := (*E)(f.Acc(i)), *(*E)(f.Value(i)); fresh || v < *least || tied(v, *least) && lowerBits(v, *least) {
