@@ -20,6 +20,7 @@ import (
 // are always compared: two long keys may have the same hash.
 type longKeys struct {
 	chunks [][]byte // a chunk never moves, so views of it stay valid
+	free   int      // bytes at the end of the last one
 }
 
 const (
@@ -32,18 +33,20 @@ const (
 func (l *longKeys) add(key string) (mark uint64, bytes int64) {
 	last := len(l.chunks) - 1
 	need := len(key)
-	if last < 0 || need > cap(l.chunks[last])-len(l.chunks[last]) {
+	if need > l.free {
 		size := firstChunk
 		if last >= 0 {
-			size = min(2*cap(l.chunks[last]), maxChunk)
+			size = min(2*len(l.chunks[last]), maxChunk)
 		}
-		l.chunks = append(l.chunks, make([]byte, 0, max(size, need)))
+		l.free = max(size, need)
+		l.chunks = append(l.chunks, make([]byte, l.free))
 		last++
-		bytes = int64(cap(l.chunks[last]))
+		bytes = int64(l.free)
 	}
 	chunk := l.chunks[last]
-	mark = batch.LongTag | uint64(last+1)<<(2*chunkShift) | uint64(len(chunk))<<chunkShift | uint64(min(need, maxChunk)%maxChunk)
-	l.chunks[last] = append(l.chunks[last], key...)
+	offset := len(chunk) - l.free
+	l.free -= copy(chunk[offset:], key)
+	mark = batch.LongTag | uint64(last+1)<<(2*chunkShift) | uint64(offset)<<chunkShift | uint64(min(need, maxChunk)%maxChunk)
 	return mark, bytes
 }
 

@@ -15,11 +15,11 @@ func (t *Table) begin(hash uint64) uint64 { return hash * t.factor >> (t.shift &
 func (t *Table) Locate(keys *batch.Vector, at []uint32, fresh []bool) {
 	words := keys.Words
 	at, fresh = at[:len(words)], fresh[:len(words)]
-	t.prepare(words)
+	finds := t.prepare(words)
 	slots, factor, shift := t.slots.Values, t.factor, t.shift&63
 	for i := range words {
 		if i%warmKeys == 0 {
-			t.warm(keys, i)
+			t.warm(keys, i, finds)
 		}
 		w := &words[i]
 		place := w.Hash * factor >> shift
@@ -34,7 +34,7 @@ func (t *Table) Locate(keys *batch.Vector, at []uint32, fresh []bool) {
 // Count adds one to the accumulator of each key, which is an int64. It does what Locate and a loop over the places would do, in one pass.
 func (t *Table) Count(keys *batch.Vector) {
 	words := keys.Words
-	t.prepare(words)
+	finds := t.prepare(words)
 	type counted struct {
 		slot
 		count int64
@@ -42,7 +42,7 @@ func (t *Table) Count(keys *batch.Vector) {
 	slots, factor, shift := unsafe.Slice((*counted)(t.slots.First), t.slots.n), t.factor, t.shift&63
 	for i := range words {
 		if i%warmKeys == 0 {
-			t.warm(keys, i)
+			t.warm(keys, i, finds)
 		}
 		w := &words[i]
 		if s := &slots[w.Hash*factor>>shift]; s.lo == w.Lo && s.hi == w.Hi {
@@ -60,20 +60,24 @@ func (t *Table) Find(keys *batch.Vector, at []uint32, found []bool) {
 	at, found = at[:len(words)], found[:len(words)]
 	for i := range words {
 		if i%warmKeys == 0 {
-			t.warm(keys, i)
+			t.warm(keys, i, true)
 		}
 		at[i], found[i] = t.find(&words[i], keys.Long[i])
 	}
 }
 
-// prepare precedes the searches that may add words.
-func (t *Table) prepare(words []batch.Words) {
+// prepare precedes the searches that may add words. It reports whether these are likely to find keys, as more than a
+// few of the last ones did.
+func (t *Table) prepare(words []batch.Words) (finds bool) {
 	if t.clustered {
 		t.scatter()
 	}
+	finds = t.used-t.last.used <= t.last.searches/8*7
+	t.last.used, t.last.searches = t.used, len(words)
 	if !t.fits(len(words)) {
 		panic("hashtable: there is no room for the keys; call Reserve first")
 	}
+	return finds
 }
 
 const (
@@ -85,15 +89,20 @@ const (
 )
 
 // warm precedes the searches for warmKeys words, from the given one on. It loads the slots where those for the next warmKeys begin
-// into the processor's cache, so that their cache misses overlap with each other and with these searches.
-func (t *Table) warm(keys *batch.Vector, from int) {
+// into the processor's cache, so that their cache misses overlap with each other and with these searches. Finds says that
+// they are likely to find keys.
+func (t *Table) warm(keys *batch.Vector, from int, finds bool) {
 	size := t.slots.Stride
 	if uintptr(t.slots.n)*size <= cachedBytes {
 		return
 	}
 	words := toWarm(keys.Words, from)
 	prefetch(unsafe.SliceData(words), len(words), (*byte)(t.slots.First), size, t.factor, t.shift)
-	if keys.LongBytes > 4*int64(len(keys.Words)) && len(t.long.chunks) > cachedChunks { // a few long keys are not worth it
+	if !finds { // the search for a new key goes on to an empty slot, often in the next cache line
+		prefetch(unsafe.SliceData(words), len(words), (*byte)(t.slots.At(2)), size, t.factor, t.shift)
+	}
+	hasManyLong := keys.LongBytes > 4*int64(len(keys.Words)) && len(t.long.chunks) > cachedChunks
+	if hasManyLong && finds {
 		t.warmLong(keys.Words[from:min(from+warmKeys, len(keys.Words))])
 	}
 }
@@ -150,7 +159,7 @@ func (t *Table) locateLong(w *batch.Words, key string) (place uint32, fresh bool
 	mask := uint64(t.slots.n - 1)
 	for i := t.begin(w.Hash); ; i = (i + 1) & mask {
 		s := t.slots.at(int(i))
-		if s.hi >= batch.LongTag && s.lo == w.Lo && t.long.at(s.hi) == key {
+		if s.lo == w.Lo && s.hi >= batch.LongTag && t.long.at(s.hi) == key {
 			return uint32(i), false
 		}
 		if s.hi == 0 {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"fletch/internal/base/data/batch"
+	"fletch/internal/base/data/zerocopy"
 )
 
 // Sort moves the keys to the places from 0 to Len, in increasing order, and returns them. If byHash is true, their order is
@@ -135,15 +136,33 @@ func (s *slotSort) sort(slots slots) {
 	s.sortWord(slots, 0)
 }
 
-// load copies the words at depth of long keys to their slots.
+// load copies the words at depth of long keys to their slots. Each is a cache miss, so it asks for several at a time.
 func (s *slotSort) load(slots slots, depth int) {
-	for i := range slots.n {
-		if e := slots.at(i); e.hi >= batch.LongTag {
-			var word [wordBytes]byte
-			copy(word[:], s.long.at(e.hi)[depth:])
-			e.lo = binary.LittleEndian.Uint64(word[:])
+	var long [warmKeys]*slot
+	var rests [warmKeys]string
+	for i := 0; i < slots.n; {
+		n := 0
+		for ; i < slots.n && n < warmKeys; i++ {
+			if e := slots.at(i); e.hi >= batch.LongTag {
+				long[n], rests[n] = e, s.long.at(e.hi)[depth:]
+				n++
+			}
+		}
+		Warm(rests[:n])
+		for k, rest := range rests[:n] {
+			long[k].lo = firstWord(rest)
 		}
 	}
+}
+
+// firstWord returns the first bytes of a text in memory order, followed by zeroes.
+func firstWord(text string) uint64 {
+	if len(text) >= wordBytes {
+		return binary.LittleEndian.Uint64(zerocopy.StringBytes(text))
+	}
+	var word [wordBytes]byte
+	copy(word[:], text)
+	return binary.LittleEndian.Uint64(word[:])
 }
 
 // word returns the word at depth of a slot's key, so that words compare as their bytes do.

@@ -43,6 +43,8 @@ type Table struct {
 	sparse int64         // see sparseBytes; less if the share is small
 	ready  bool          // Grow has made room for the next call of Reserve
 
+	last struct{ used, searches int } // before the last vector, and its length
+
 	moves     int   // see Moves
 	probes    int64 // see Probes
 	compacted bool  // the keys are no longer where searches find them

@@ -200,7 +200,7 @@ func (c keyColumn) putTexts(spans []span, valid uintptr) bool {
 	return true
 }
 
-// decode decodes keys to zero values. The integers with which they begin are at known places; the other fields are decoded a key at a time.
+// decode decodes keys to zero values. The integers with which they begin are at known places.
 func (l *keyLayout) decode(encoded []string, first unsafe.Pointer, stride uintptr) {
 	rest, from := l.fields, 0
 	for ; len(rest) > 0; rest = rest[1:] {
@@ -211,10 +211,52 @@ func (l *keyLayout) decode(encoded []string, first unsafe.Pointer, stride uintpt
 		integerLoops[code.bytes].get(keyColumn{first: unsafe.Add(first, rest[0].offset), stride: stride}, encoded, from, rest[0].flip)
 		from += code.bytes
 	}
-	if len(rest) == 0 {
-		return
+	for at := 0; len(rest) > 0 && at < len(encoded); at += decodedKeys {
+		keys := keyColumn{first: unsafe.Add(first, uintptr(at)*stride), stride: stride}
+		keys.getRest(rest, encoded[at:min(at+decodedKeys, len(encoded))], from)
 	}
+}
+
+// decodedKeys is the most keys that getRest takes.
+const decodedKeys = 64
+
+// getRest decodes the fields that begin at a byte of each key. The column is that of the whole keys.
+func (c keyColumn) getRest(fields structCode, encoded []string, from int) {
+	var buffer [decodedKeys]int
+	places := buffer[:len(encoded)]
+	for i := range places {
+		places[i] = from
+	}
+	for k := range fields {
+		f := &fields[k]
+		if f.kind == fieldText {
+			keyColumn{first: unsafe.Add(c.first, f.offset), stride: c.stride}.getTexts(encoded, places)
+			continue
+		}
+		for i, key := range encoded {
+			rest := f.code.decode(zerocopy.StringBytes(key)[places[i]:], unsafe.Add(c.at(i), f.offset))
+			places[i] = len(key) - len(rest)
+		}
+	}
+}
+
+// getTexts decodes a string at a place in each key, and advances the places.
+func (c keyColumn) getTexts(encoded []string, places []int) {
 	for i, key := range encoded {
-		rest.decode(zerocopy.StringBytes(key)[from:], unsafe.Add(first, uintptr(i)*stride))
+		rest, n := key[places[i]:], 16
+		if head := rest[:min(len(rest), 16)]; canOverread(head) { // a branch on the length would be unpredictable
+			lo, hi := overread(head)
+			n = bits.TrailingZeros64(zeroBytes(lo)) / 8
+			n += n / 8 * (bits.TrailingZeros64(zeroBytes(hi)) / 8)
+		}
+		if n == 16 {
+			n = strings.IndexByte(rest, 0)
+		}
+		if n > 0 && rest[n+1] == 1 {
+			*(*string)(c.at(i)) = rest[:n]
+			places[i] += n + 2
+		} else { // it is empty, or has zero bytes
+			places[i] = len(key) - len(textCode{}.decode(zerocopy.StringBytes(rest), c.at(i)))
+		}
 	}
 }
