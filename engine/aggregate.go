@@ -19,9 +19,11 @@ import (
 // Aggregator folds the values of a key into an accumulator of type A, and the accumulator into a result. The zero value of A is the empty
 // accumulator, which Merge must accept. [agg.Fold] makes an Aggregator a column of [Summarize].
 //
-// Accumulators cross the shuffle, so A must be a type that records can have. Values are folded within each map task, and the accumulators
-// are then merged in the order of the tasks. A field of A with the tag `fletch:"-"` is zero after the shuffle. It may be a cache that Merge
-// and Finish rebuild, but the result must not depend on it.
+// Accumulators cross the shuffle, so A must be a type that records can have. Add folds consecutive values of a key into
+// an empty accumulator, and Merge then merges these accumulators in the order of the values. Add usually runs in the
+// map tasks. If accumulators have maps that grow with the values, it runs after the shuffle instead, where its failure
+// does not name a record. A field of A with the tag `fletch:"-"` is zero after the shuffle. It may be a cache that
+// Merge and Finish rebuild, but the result must not depend on it.
 //
 // Merging two accumulators must give the same result as adding all their values to one. local.Config.Check tests that.
 type Aggregator[V, A, R any] interface {
@@ -117,7 +119,7 @@ var noValue = batch.KeyField{Type: reflect.TypeFor[aggregate.None]()}
 //	byCountry := engine.KeyBy(sales, func(s sale) string { return s.Country })
 //	totals := engine.Reduce(byCountry, func(a, b sale) sale { return sale{a.Country, a.Total.Add(b.Total)} })
 //
-// Each task folds its own values before the shuffle, so the fold must be associative, which local.Config.Check tests.
+// Each task may fold its own values before the shuffle, so the fold must be associative, which local.Config.Check tests.
 // It gets the values in their order. It may change and return either argument.
 //
 // [Summarize] has the common aggregates ready, and its [agg.Fold] gives a result of another type than the values.

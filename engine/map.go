@@ -46,14 +46,14 @@ func Map[T, U any](in Dataset[T], f func(T) U) Dataset[U] {
 
 func (in dataset) mapTo(name string, typ reflect.Type, f exec.Mapper, isGiven bool) dataset {
 	return in.narrow(name, typ, plan.KeepsOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
-		return exec.Map(t, out.node, in.typ, out.typ, f, to)
+		return exec.Map(t, out.node, in.typ, out.typ, f, to).InAnyOrder(to)
 	}).calling(exec.Returned)
 }
 
 // project is mapTo for a mapper that does not change its records, and whose results point only to what these point to.
 func (in dataset) project(name string, typ reflect.Type, f exec.Mapper, isGiven bool) dataset {
 	return in.narrow(name, typ, plan.KeepsOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
-		return exec.Project(t, out.node, in.typ, out.typ, f, to)
+		return exec.Project(t, out.node, in.typ, out.typ, f, to).InAnyOrder(to)
 	})
 }
 

@@ -372,6 +372,7 @@ var steps = []step{
 func init() {
 	steps = append(steps, mapReduceSteps...)
 	steps = append(steps, valueSteps...)
+	steps = append(steps, aggregateSteps...)
 	for _, body := range slices.Clone(steps) {
 		if body.name != "Checkpoint" {
 			steps = append(steps, step{"Iterate " + body.name, func(s, other stream) stream { return iterated(body, s, other) }})

@@ -47,6 +47,7 @@ func (l *linker) consumersOfRoot() Stream {
 	}
 	if out.Consume != nil && t.CountsRecords {
 		out.Consume = t.countRecords(out.Consume)
+		out.EarlyFilter = nil // it may get records twice
 	}
 	return out
 }

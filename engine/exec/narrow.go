@@ -138,7 +138,7 @@ func Selecting[T any](keep func(T) bool) Selector {
 func Filter(t *Task, node int, typ *Type, keep Selector, to Stream) Stream {
 	out := newResults(t, node, typ, to)
 	out.extents = nil
-	return Stream{Wants: to.Wants, Consume: func(v Vector) bool {
+	return Stream{Wants: to.Wants, EarlyFilter: newEarlyFilter(t, out, to), Consume: func(v Vector) bool {
 		t.op = node
 		for at := 0; at < len(v.Rows); at += out.most {
 			kept := keep(t, v.cut(typ, at, min(at+out.most, len(v.Rows))), out.Next(), out.rows[out.n:])
@@ -155,6 +155,7 @@ func Filter(t *Task, node int, typ *Type, keep Selector, to Stream) Stream {
 // Limit returns the stream that feeds its first n records to another stream, and then wants no more.
 func Limit(t *Task, n int64, to Stream) Stream {
 	RestoreOnFailure(t, &n)
+	t.limited = true
 	t.singly = t.MaxFailed > 0 // a search would not find a record that fails after the last one that is wanted
 	return Stream{Finish: to.Finish, Consume: func(v Vector) bool {
 		v.Rows = v.Rows[:min(int64(len(v.Rows)), n)]

@@ -167,6 +167,7 @@ type run struct {
 	op           int                     // the node whose code is running
 	inputs       map[int]Ownership       // how each node gets its records
 	singly       bool                    // functions get no record before the results of the last one were taken
+	limited      bool                    // an operator may want no more records before the end
 	anyOrder     bool                    // no result depends on the order in which records leave the root
 	source       Source                  // that the current record came from
 	row          int                     // of the current record, in the last batch of source; negative if there is no current record

@@ -85,6 +85,8 @@ type Stream struct {
 	Wants func() []Wanted
 	// Top is set if the consumer keeps only the first records of an order.
 	Top *Top
+	// EarlyFilter is set if the consumer is a filter, or leads to one.
+	EarlyFilter *EarlyFilter
 	// Summarized is set if the consumer needs only the number of records and the extremes of their fields: see Pushdown.
 	Summarized func(rows int64)
 }

@@ -27,7 +27,7 @@ func Pull(t *exec.Task, src exec.Source, x *Keyed, ordered bool, to exec.Stream)
 	if x.Total && g.table.Len() == 0 && len(g.runs.All) == 0 {
 		out.add([]string{""}, []unsafe.Pointer{g.acc.Make(1).First})
 	}
-	if err := g.feed(out, to.Top); err != nil {
+	if err := g.feed(out, to); err != nil {
 		return err
 	}
 	out.Flush()
@@ -67,13 +67,19 @@ type aggregator struct {
 	views   bool // accumulators may point into the batches that were read
 	// allocated returns the bytes that decoding and merging an accumulator may allocate. It is nil if there are none.
 	allocated func(acc unsafe.Pointer) int64
+	deferred  *deferredValues         // nil if the exchange has none
 	keys      [exec.VectorRows]string // that are being fed
+
+	// Of the rows that are being merged:
+	vector batch.Vector
+	at     [exec.VectorRows]uint32
+	fresh  [exec.VectorRows]bool
 }
 
 func newAggregator(t *exec.Task, x *Keyed, ordered bool) *aggregator {
 	keyer, err := batch.RowKeyerOf(reflect.TypeFor[string]())
 	t.AbortOn(err) // cannot fail: strings have an order
-	g := &aggregator{task: t, keyed: x, keyer: keyer, ordered: ordered}
+	g := &aggregator{task: t, keyed: x, keyer: keyer, ordered: ordered, deferred: newDeferredValues(t, x)}
 	g.newTable(x.Acc, &x.aggregating)
 	g.runs = spill.NewRuns(t, x.Node, x.Moved, keyed.Order(x.Node, &g.keyer, ordered), g.fold)
 	return g
@@ -86,7 +92,7 @@ func (g *aggregator) newTable(acc reflect.Type, spare *hashtable.Spare) {
 	g.acc = layout.Of(acc)
 	g.allocated = batch.RowPointed(acc)
 	g.views = g.allocated != nil
-	if g.keyed.Fold.Borrows {
+	if g.keyed.Fold.Borrows || g.keyed.deferral != nil { // strings count as views; finding those of a map is slow
 		g.allocated = batch.RowListed(acc)
 	}
 }
@@ -98,36 +104,60 @@ func (g *aggregator) fold(into, rec unsafe.Pointer) {
 	g.keyed.MergeZones(unsafe.Add(into, accOffset), unsafe.Add(rec, accOffset))
 }
 
-// collect merges all accumulators of src.
+// collect merges all rows of src.
 func (g *aggregator) collect(src exec.Source) error {
-	var vector batch.Vector
-	at, fresh := make([]uint32, exec.VectorRows), make([]bool, exec.VectorRows)
+	defer g.deferred.release()
+	var keys batch.Vector
 	counted, typ := g.task.Views().Read, g.keyed.Moved
-	return exec.Vectors(g.task, src, typ, func(first unsafe.Pointer, _, n int) bool {
-		values := typ.Values(first).Field(accOffset)
-		g.keyed.restoreKeyCopies(first, n)
-		if !g.zoned && g.keyed.zones.any(values, n) {
-			g.keepZones()
+	err := exec.Vectors(g.task, src, typ, func(first unsafe.Pointer, _, n int) bool {
+		rows, views := typ.Values(first), g.task.Views().Read-counted
+		counted += views
+		if !g.deferred.wants(rows, n) {
+			g.merge(rows, n, views)
+			return true
 		}
-		if g.views {
-			bytes := g.task.Views().Read - counted
-			for i := 0; g.allocated != nil && i < n; i++ {
-				bytes += g.allocated(values.At(i))
-			}
-			g.table.Hold(bytes)
-			counted = g.task.Views().Read
+		g.keyer.Normalise(&keys, first, typ.Size, n)
+		for !g.deferred.hasRoom(&keys) {
+			g.mergeDeferred()
 		}
-		g.keyer.Normalise(&vector, first, typ.Size, n)
-		for !g.table.Reserve(&vector) {
-			g.task.AbortOn(g.makeRoom(&vector))
-		}
-		g.table.Locate(&vector, at, fresh)
-		f := Folding{Fresh: fresh[:n], values: values}
-		f.accs, f.at = g.table.AccsAt(at[:n], at)
-		g.keyed.Fold.Merge(f)
-		g.mergeZones(&f)
+		g.deferred.add(rows, &keys, views)
 		return true
 	})
+	if err == nil {
+		g.mergeDeferred()
+	}
+	return err
+}
+
+// mergeDeferred merges the rows that g.deferred has.
+func (g *aggregator) mergeDeferred() {
+	views := g.deferred.flush(func(rows layout.Values, n int) { g.merge(rows, n, 0) })
+	g.table.Hold(views)
+}
+
+// merge merges the accumulators of n rows. Views is the size of the batches that were read for them.
+func (g *aggregator) merge(rows layout.Values, n int, views int64) {
+	values := rows.Field(accOffset)
+	g.keyed.restoreKeyCopies(rows.First, n)
+	if !g.zoned && g.keyed.zones.any(values, n) {
+		g.keepZones()
+	}
+	if g.views {
+		bytes := views
+		for i := 0; g.allocated != nil && i < n; i++ {
+			bytes += g.allocated(values.At(i))
+		}
+		g.table.Hold(bytes)
+	}
+	g.keyer.Normalise(&g.vector, rows.First, rows.Stride, n)
+	for !g.table.Reserve(&g.vector) {
+		g.task.AbortOn(g.makeRoom(&g.vector))
+	}
+	g.table.Locate(&g.vector, g.at[:], g.fresh[:])
+	f := Folding{Fresh: g.fresh[:n], values: values}
+	f.accs, f.at = g.table.AccsAt(g.at[:n], g.at[:])
+	g.keyed.Fold.Merge(f)
+	g.mergeZones(&f)
 }
 
 // makeRoom spills the table, or waits for memory if the table is too small to spill.
@@ -159,14 +189,15 @@ func (g *aggregator) sorted() hashtable.Entries {
 	return g.table.Sort(!g.ordered, g.task.MaybeYield)
 }
 
-// feed passes each key and its accumulator to out, until that wants no more. Top may be nil.
-func (g *aggregator) feed(out *results, top *exec.Top) error {
+// feed passes each key and its accumulator to out, until that wants no more. To is the stream that out feeds.
+func (g *aggregator) feed(out *results, to exec.Stream) error {
 	switch {
 	case len(g.runs.All) > 0:
 		return g.feedMerged(out)
-	case g.selects(top) && g.feedTop(top, out):
+	case g.selects(to.Top) && g.feedTop(to.Top, out):
 	case g.task.AnyOrder():
 		g.feedEntries(g.table.Compact(), out)
+	case g.feedFiltered(to):
 	default:
 		g.feedEntries(g.sorted(), out)
 	}

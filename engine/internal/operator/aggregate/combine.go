@@ -34,6 +34,7 @@ type combiner struct {
 	rowBytes   int // about the size of a written row without its key
 	dense      denseAccs
 	benefit    benefit
+	growth     *growth // nil if no record may be deferred
 	pointed    pointedBytes
 	frequent   keyed.Frequent
 	folded     *plan.Folded
@@ -55,6 +56,7 @@ func newCombiner(t *exec.Task, port exec.Port, partitions int, x *Keyed) *combin
 		benefit: newBenefit(int(x.Acc.Size())), pointed: newPointedBytes(t, x, x.Acc), acc: layout.Of(x.Acc),
 		table: hashtable.Reuse(x.Acc, &x.combining, t.Share, hashtable.Combining), spare: &x.combining,
 	}
+	c.growth = newGrowth(t, x)
 	c.folded = t.Folded(x.Node)
 	c.folded.Grows = c.pointed.acc != nil
 	c.zones = c.keyer.Zones()
@@ -75,6 +77,9 @@ func (c *combiner) stream() exec.Stream {
 		keyed.ReportFrequent(c.task, x.Node, &c.frequent, x.Key, c.form)
 		return c.finish()
 	})
+	if c.growth != nil && c.task.Borrows(x.Node, x.In) && x.Fold.Reduces {
+		s.Consume = c.deferringAtOnce(s.Consume)
+	}
 	if x.Fold.AddCount != nil && len(x.Key) == 0 {
 		s.Summarized = c.addCount
 	}
@@ -116,9 +121,7 @@ func (c *combiner) take(recs layout.Values, n int) {
 		fold.Add(Folding{Fresh: noneFresh[:n], at: c.at[:n], accs: layout.Values{First: c.table.Acc(c.at[0])}, values: values})
 		return
 	}
-	if c.zones != nil && !c.zoned && !c.zones.AllUTC(recs.First, recs.Stride, n) {
-		c.keepZones()
-	}
+	c.checkZones(recs, n)
 	if c.takeDense(recs, n) {
 		return
 	}
@@ -128,6 +131,12 @@ func (c *combiner) take(recs layout.Values, n int) {
 	}
 	c.keyer.Normalise(&c.keys, recs.First, recs.Stride, n)
 	c.frequent.Add(&c.keys)
+	if c.watchesGrowth() && c.benefit.bypassing <= 0 {
+		if recs, n = c.deferSome(recs, n); n == 0 {
+			return
+		}
+		values = recs.Field(c.keyed.Value.Offset)
+	}
 	for !c.benefit.bypass(n) {
 		if c.table.Slots() == 0 { // it was released while records bypassed it
 			c.table.Clear()
@@ -141,7 +150,7 @@ func (c *combiner) take(recs layout.Values, n int) {
 			c.task.AbortOn(keyed.AwaitReserve(c.task, c.table, &c.keys))
 		}
 	}
-	c.bypass(values, n)
+	c.bypass(recs, n)
 }
 
 // add folds n records into the table. If they have codes, it remembers their places.
@@ -196,6 +205,9 @@ func (c *combiner) send(value int) {
 // stage makes the key and the accumulator at a place the encoder's next record.
 func (c *combiner) stage(place uint32, key string, hash uint64) {
 	rec := c.out.Next()
+	if c.growth != nil { // it may have had deferred values
+		c.keyed.Moved.Clear(rec, 1)
+	}
 	*(*string)(rec) = key
 	if c.acc.Size > 0 {
 		c.acc.Copy(unsafe.Add(rec, accOffset), c.table.Acc(place))
@@ -210,11 +222,14 @@ func (c *combiner) assign(hash uint64, key string) {
 	c.folded.AddKey(hash, len(key)+c.rowBytes)
 }
 
-// bypass writes n records without the table, each as an accumulator of one value.
-func (c *combiner) bypass(values layout.Values, n int) {
-	if c.pointed.acc == nil || c.keyed.Fold.Borrows {
+// bypass writes n records without the table: deferred, or else each as an accumulator of one value.
+func (c *combiner) bypass(recs layout.Values, n int) {
+	switch values := recs.Field(c.keyed.Value.Offset); {
+	case c.growth != nil:
+		c.writeDeferred(recs, exec.Numbers(make([]int32, n, exec.VectorRows)))
+	case c.pointed.acc == nil || c.keyed.Fold.Borrows:
 		c.bypassAll(values, n)
-	} else {
+	default:
 		c.bypassEach(values, n)
 	}
 	c.task.AbortOn(c.out.Flush()) // the next vector overwrites the keys
@@ -266,6 +281,7 @@ func (c *combiner) Empty(others bool) error {
 		return err
 	}
 	c.pointed.emptied()
+	c.growth.emptied()
 	if c.benefit.emptied(keys) && !others && keys > 0 {
 		c.table.Clear()
 	} else {

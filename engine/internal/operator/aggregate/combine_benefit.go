@@ -106,3 +106,6 @@ func (b *benefit) emptied(keys int) bool {
 	b.seen, b.judged, b.step, b.judgeAt = 0, tally{}, tally{}, firstKeys
 	return worth
 }
+
+// forget makes the next call of emptied start no bypass.
+func (b *benefit) forget() { b.seen = 0 }

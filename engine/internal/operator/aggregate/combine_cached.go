@@ -9,7 +9,7 @@ import (
 // takeCached folds n records if a cache spares hashing their keys: that of codes, or that of a large dictionary's entries.
 func (c *combiner) takeCached(recs layout.Values, n int) (_ coding, done bool) {
 	result := uncoded
-	if c.benefit.bypassing > 0 {
+	if c.benefit.bypassing > 0 || c.watchesGrowth() {
 		return result, false
 	}
 	if c.codes != nil {

@@ -18,6 +18,8 @@ type Fold struct {
 	Merge Folder // its values are accumulators
 	// Counts is set if the accumulator is an int64 to which Add adds one. The table does that faster.
 	Counts bool
+	// Reduces is set if values are accumulators, and Add is Merge.
+	Reduces bool
 	// Grows is how many bytes Add may allocate for a value, on average, besides what the value points to.
 	Grows int64
 	// Borrows is set if Add and Merge allocate nothing: accumulators point only to what their values point to.
@@ -126,7 +128,7 @@ func Reducing[V any](reduce func(V, V) V) Fold {
 			}
 		}
 	}
-	return Fold{Add: add, Merge: add}
+	return Fold{Add: add, Merge: add, Reduces: true}
 }
 
 // Aggregating returns the fold of an aggregator.
@@ -202,6 +204,8 @@ type Keyed struct {
 	// Zoned is the value of Moved. It is Acc, followed by a zoneField if the key has times.
 	Zoned reflect.Type
 	zones *zoneField
+	// deferral is nil if all records are folded before the shuffle.
+	deferral *deferral
 	// These let the exchange's tasks in this process reuse the memory of earlier tables, before and after the shuffle.
 	combining, aggregating hashtable.Spare
 	// These are the same for tables of Zoned.
@@ -232,9 +236,11 @@ func (x *Keyed) Compile() (moved *exec.Type, err error) {
 	if zones := x.Keyer.Zones(); zones != nil {
 		x.Zoned, x.zones = withZones(x.Acc, zones)
 	}
-	codec, err := batch.NormalisedRows(&x.Keyer, reflect.StructOf([]reflect.StructField{
-		{Name: "Key", Type: reflect.TypeFor[string](), Tag: `fletch:"key"`}, {Name: "Value", Type: x.Zoned, Tag: `fletch:"value"`},
-	}))
+	x.deferral = newDeferral(x)
+	codec, err := batch.NormalisedRows(&x.Keyer, reflect.StructOf(x.deferral.extend([]reflect.StructField{
+		{Name: "Key", Type: reflect.TypeFor[string](), Tag: `fletch:"key"`},
+		{Name: "Value", Type: x.Zoned, Tag: `fletch:"value"`},
+	})))
 	if err != nil {
 		return nil, err
 	}

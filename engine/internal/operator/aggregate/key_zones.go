@@ -110,6 +110,13 @@ func (g *aggregator) mergeZones(f *Folding) {
 	}
 }
 
+// checkZones precedes the use of n records.
+func (c *combiner) checkZones(recs layout.Values, n int) {
+	if c.zones != nil && !c.zoned && !c.zones.AllUTC(recs.First, recs.Stride, n) {
+		c.keepZones()
+	}
+}
+
 // keepZones is like that of an aggregator.
 func (c *combiner) keepZones() {
 	if c.table.Len() > 0 {

@@ -18,10 +18,16 @@ import (
 // MaxTop is the most results for which that is done. There are twice as many candidates, each with a copy of its keys.
 const MaxTop = 16 << 10
 
-// selects reports whether feedTop applies. That finishes an accumulator twice, so one that the job's Finish could change is ruled out.
-// The first time, the result has no key yet.
+// mayFinishTwice reports whether results may be made in advance, to see which are needed. That rules out an
+// accumulator that the job's Finish could change, and runs in which each failure has to be found.
+func (g *aggregator) mayFinishTwice() bool {
+	_, immutable := batch.Texts(g.keyed.Acc)
+	return immutable && g.task.MaxFailed == 0 && !g.task.Check
+}
+
+// selects reports whether feedTop applies. That first makes a result without its key.
 func (g *aggregator) selects(top *exec.Top) bool {
-	if _, immutable := batch.Texts(g.keyed.Acc); !immutable || g.keyed.FinishNeedsKey || g.task.MaxFailed != 0 || g.task.Check {
+	if !g.mayFinishTwice() || g.keyed.FinishNeedsKey {
 		return false
 	}
 	return top != nil && top.N > 0 && top.N <= MaxTop && (top.Cutoff != nil || top.N <= g.table.Len()/4)
