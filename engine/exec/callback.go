@@ -36,7 +36,7 @@ const (
 
 // NewFeed returns the feed of a node whose function gets a callback with the given name.
 func NewFeed(t *Task, node int, name string, typ *Type, to Stream) *Feed {
-	f := &Feed{Output: *newResults(t, node, typ, to), name: name}
+	f := &Feed{Output: *NewOutput(t, node, typ, to), name: name}
 	t.feeds = append(t.feeds, f)
 	return f
 }

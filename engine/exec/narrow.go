@@ -70,7 +70,7 @@ func Keying[K, T any](key func(T) K) Mapper {
 
 // Map returns the stream that feeds a function's result for each record to another stream.
 func Map(t *Task, node int, from, typ *Type, f Mapper, to Stream) Stream {
-	out := newResults(t, node, typ, to)
+	out := NewOutput(t, node, typ, to)
 	return Stream{Consume: func(v Vector) bool {
 		t.op = node
 		for at := 0; at < len(v.Rows); {
@@ -87,8 +87,7 @@ func Map(t *Task, node int, from, typ *Type, f Mapper, to Stream) Stream {
 // are valid as long as the records' vector, so they are passed on together, whatever their type.
 func Project(t *Task, node int, from, typ *Type, f Mapper, to Stream) Stream {
 	out := NewOutput(t, node, typ, to)
-	out.most, out.extents = t.vectorRows(typ), nil
-	out.recs = typ.newBuffer(out.most)
+	out.most, out.extents = out.recs.rows, nil
 	return Stream{Consume: func(v Vector) bool {
 		t.op = node
 		for at := 0; at < len(v.Rows); {
@@ -136,7 +135,7 @@ func Selecting[T any](keep func(T) bool) Selector {
 
 // Filter returns the stream that feeds the records that keep selects to another stream.
 func Filter(t *Task, node int, typ *Type, keep Selector, to Stream) Stream {
-	out := newResults(t, node, typ, to)
+	out := NewOutput(t, node, typ, to)
 	out.extents = nil
 	return Stream{Wants: to.Wants, EarlyFilter: newEarlyFilter(t, out, to), Consume: func(v Vector) bool {
 		t.op = node

@@ -32,20 +32,15 @@ type Output struct {
 
 // NewOutput returns the output of a node, which feeds a stream.
 func NewOutput(t *Task, node int, typ *Type, to Stream) *Output {
-	most := t.vectorLimit(typ)
-	return &Output{task: t, node: node, typ: typ, to: to.Consume, most: most, more: true, recs: typ.newBuffer(most), rows: noRows, extents: typ.extents}
-}
-
-// newResults is NewOutput for the results of a function, after each of which its owner calls waits.
-func newResults(t *Task, node int, typ *Type, to Stream) *Output {
-	o := NewOutput(t, node, typ, to)
-	if rows := t.vectorRows(typ); typ.lists != nil && rows > 1 {
-		o.lists, o.recs = newListCopier(typ.lists), typ.newBuffer(rows)
+	o := &Output{task: t, node: node, typ: typ, to: to.Consume, most: t.vectorLimit(typ), more: true, rows: noRows, extents: typ.extents}
+	rows := t.vectorRows(typ)
+	if o.recs = typ.newBuffer(rows); typ.lists != nil && rows > 1 {
+		o.lists = newListCopier(typ.lists)
 	}
 	return o
 }
 
-// waits follows a function's result, and reports whether that can wait for the next one. The function may use the
+// waits reports whether the last record can wait for the next one, although it is not flat. A function may use the
 // memory of its slices again, so these have to be copied then. The caller calls Flush otherwise.
 func (o *Output) waits() bool {
 	if o.lists == nil {
@@ -70,8 +65,8 @@ func (o *Output) More() bool { return o.more }
 // Len returns how many records have not been passed on yet.
 func (o *Output) Len() int { return o.n }
 
-// Room returns how many more records fit into the vector.
-func (o *Output) Room() int { return o.most - o.n }
+// Room returns how many records may be stored from Next on, before the first of them is counted.
+func (o *Output) Room() int { return max(o.most-o.n, 1) }
 
 // Next returns the place of the next record, which has an earlier record or is zero.
 func (o *Output) Next() unsafe.Pointer { return o.recs.At(o.n) }
@@ -81,7 +76,7 @@ func (o *Output) Added(row int32) bool {
 	o.rows[o.n] = row
 	o.bytes += textBytes(o.Next(), o.typ.texts)
 	o.n++
-	return o.n < o.most && o.bytes < VectorBytes || o.Flush()
+	return o.n < o.most && o.bytes < VectorBytes || o.waits() || o.Flush()
 }
 
 // Add adds a copy of a record.
@@ -103,7 +98,7 @@ func (o *Output) Fill(rows []int32, store func(dst layout.Values, from, to int))
 		}
 		copy(o.rows[o.n:], rows[at:at+kept])
 		o.n, at = o.n+kept, at+kept
-		if (o.n == o.most || o.bytes >= VectorBytes) && !o.Flush() {
+		if (o.n >= o.most || o.bytes >= VectorBytes) && !o.waits() && !o.Flush() {
 			return false
 		}
 	}
@@ -129,16 +124,16 @@ func (o *Output) countTexts(recs layout.Values, n int) (counted int) {
 }
 
 // Select passes on the records of a vector that have the given numbers, which increase. They were counted by the operator that made them.
-// There must be no other records in the output.
+// There must be no other records in the output. They are valid as long as their vector, whatever their type.
 func (o *Output) Select(v Vector, numbers []int32) bool {
 	t := o.task
-	if t.Advance(); len(numbers) == len(v.Rows) && len(numbers) <= o.most && o.more {
+	if t.Advance(); len(numbers) == len(v.Rows) && len(numbers) <= o.recs.rows && o.more {
 		row := t.row
 		o.more = o.to(v)
 		t.op, t.row = o.node, row
 		return o.more
 	}
-	for some := range slices.Chunk(numbers, o.most) {
+	for some := range slices.Chunk(numbers, o.recs.rows) {
 		o.typ.Gather(o.recs.First, o.typ.Values(v.First), some)
 		for i, number := range some {
 			o.rows[i] = v.Rows[number]
