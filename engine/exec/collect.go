@@ -122,7 +122,7 @@ func (c *collector) consume(v Vector) bool {
 		c.take(v.First, 1)
 		return true
 	}
-	small := n > 1 && c.typ.Sizer.Bound(recs.First, recs.Stride, uintptr(n)) <= LargeBytes
+	small := n > 1 && c.typ.plain && c.typ.Sizer.Bound(recs.First, recs.Stride, uintptr(n)) <= LargeBytes
 	if c.exact == nil && n >= longVector && c.taken+c.n > 0 {
 		c.flush() // so that it is not cut in two
 	}

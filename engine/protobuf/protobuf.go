@@ -31,7 +31,6 @@
 package protobuf
 
 import (
-	"encoding/binary"
 	"fmt"
 	"reflect"
 	"strings"
@@ -96,15 +95,11 @@ func newConversion(t reflect.Type, use convert.Use) *convert.Conversion {
 
 // shuffled returns the conversion of a message that moves between tasks: to the wire format.
 func shuffled(t reflect.Type) *convert.Conversion {
-	c := convert.To(
-		func(p unsafe.Pointer) (string, error) { return marshal(messageAt(t, p)) },
-		func(data string, p unsafe.Pointer) error { return unmarshal(data, messageAt(t, p)) },
-	)
+	parse := func(data string, p unsafe.Pointer) error { return unmarshal(data, messageAt(t, p)) }
+	c := convert.To(func(p unsafe.Pointer) (string, error) { return marshal(messageAt(t, p)) }, parse)
+	c.Parse = parse
 	c.Append = func(dst []byte, p unsafe.Pointer, sorted bool) ([]byte, error) {
-		m, options := messageAt(t, p), proto.MarshalOptions{Deterministic: sorted, AllowPartial: true}
-		dst = binary.AppendUvarint(dst, uint64(options.Size(m)))
-		options.UseCachedSize = true
-		return options.MarshalAppend(dst, m)
+		return proto.MarshalOptions{Deterministic: sorted, AllowPartial: true}.MarshalAppend(dst, messageAt(t, p))
 	}
 	c.Fields, c.Size = plainFields(t), sizerOf(t)
 	c.Clone = func(p unsafe.Pointer) {

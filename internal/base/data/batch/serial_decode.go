@@ -153,11 +153,17 @@ func (d *Deserializer) decodeMap(step *step, p unsafe.Pointer) {
 }
 
 func (d *Deserializer) decodeConverted(step *step, p unsafe.Pointer) {
-	d.decode(step.inner, step.stored)
-	if err := step.place.Decode(step.stored, p); err != nil {
+	var err error
+	if c := step.place; c.Parse != nil {
+		err = c.Parse(d.take(d.uvarint()), p)
+	} else {
+		d.decode(step.inner, step.stored)
+		err = c.Decode(step.stored, p)
+		step.converted.Clear(step.stored, 1)
+	}
+	if err != nil {
 		panic(&ValueError{step.place.typ, step.place.field, err})
 	}
-	step.converted.Clear(step.stored, 1)
 }
 
 func (d *Deserializer) time() time.Time {

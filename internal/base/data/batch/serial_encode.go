@@ -2,6 +2,7 @@ package batch
 
 import (
 	"encoding/binary"
+	"slices"
 	"time"
 	"unsafe"
 
@@ -114,7 +115,10 @@ func (s *Serializer) appendMap(dst []byte, step *step, p unsafe.Pointer) []byte 
 func (s *Serializer) appendConverted(dst []byte, step *step, p unsafe.Pointer) []byte {
 	var err error
 	if c := step.place; c.Append != nil {
-		dst, err = c.Append(dst, p, s.sorted)
+		start := len(dst)
+		if dst, err = c.Append(append(dst, 0), p, s.sorted); err == nil {
+			dst = putLength(dst, start)
+		}
 	} else if err = c.Encode(p, step.stored); err == nil {
 		dst = s.append(dst, step.inner, step.stored)
 		step.converted.Clear(step.stored, 1)
@@ -123,6 +127,14 @@ func (s *Serializer) appendConverted(dst []byte, step *step, p unsafe.Pointer) [
 		panic(&ValueError{step.place.typ, step.place.field, err})
 	}
 	return dst
+}
+
+// putLength replaces the byte at an index by the number of bytes after it, as a uvarint.
+func putLength(dst []byte, at int) []byte {
+	var space [binary.MaxVarintLen64]byte
+	length := binary.AppendUvarint(space[:0], uint64(len(dst)-at-1))
+	dst[at] = length[0]
+	return slices.Insert(dst, at+1, length[1:]...)
 }
 
 func (s *Serializer) appendTime(dst []byte, t *time.Time) []byte {

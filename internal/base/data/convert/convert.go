@@ -20,9 +20,10 @@ type Conversion struct {
 	// Encode and Decode write to a zero value. Decode may keep what stored points to.
 	Encode func(value, stored unsafe.Pointer) error
 	Decode func(stored, value unsafe.Pointer) error
-	// Append may be set if As is string. It appends the length of what Encode stores as a uvarint, and then its bytes,
-	// without allocating these. Unless sorted is set, the entries of maps may have any order.
+	// Append and Parse may be set if As is a string or bytes. They are Encode and Decode without an allocation for these.
+	// Unless sorted is set, the entries of maps may have any order. Parse may keep views of data.
 	Append func(dst []byte, value unsafe.Pointer, sorted bool) ([]byte, error)
+	Parse  func(data string, value unsafe.Pointer) error
 	// Fields, unless it is nil, are fields of a struct that have all of its value, and whose types can be stored. Copying
 	// them is faster than encoding the value, but their layout holds only within one program.
 	Fields []reflect.StructField

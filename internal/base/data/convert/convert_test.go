@@ -58,7 +58,7 @@ func TestOwnAndPromotedMethods(t *testing.T) {
 // FuzzDynamic decodes any bytes. What it accepts must survive being encoded and decoded again.
 func FuzzDynamic(f *testing.F) {
 	for _, use := range []Use{Shuffle, Key} {
-		seed, err := appendDynamic(nil, map[string]any{"a\x00": []any{1, 2.5, json.Number("3"), nil, true, "s", []int{1}}}, use == Key, 0)
+		seed, err := dynamicEncoder{use == Key, true}.append(nil, map[string]any{"a\x00": []any{1, 2.5, json.Number("3"), nil, true, "s", []int{1}}}, 0)
 		if err != nil {
 			f.Fatal(err)
 		}

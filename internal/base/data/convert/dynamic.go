@@ -42,26 +42,41 @@ const MaxDepth = 10_000
 var ErrTooDeep = errors.New("the value contains itself, or is nested too deeply")
 
 func dynamic(use Use) *Conversion {
-	c := To(func(p unsafe.Pointer) ([]byte, error) {
+	ranked := use == Key
+	appendAny := func(dst []byte, p unsafe.Pointer, sorted bool) ([]byte, error) {
 		if *(*any)(p) == nil {
-			return nil, nil
+			return dst, nil
 		}
-		return appendDynamic(make([]byte, 0, 32), *(*any)(p), use == Key, 0)
-	}, func(data []byte, p unsafe.Pointer) error {
+		return dynamicEncoder{ranked: ranked, sorted: sorted}.append(dst, *(*any)(p), 0)
+	}
+	parse := func(data string, p unsafe.Pointer) error {
 		if len(data) == 0 {
 			return nil
 		}
-		d := dynamicDecoder{data: data, ranked: use == Key}
+		d := dynamicDecoder{data: zerocopy.StringBytes(data), ranked: ranked}
 		if *(*any)(p) = d.value(0); d.failed || len(d.data) > 0 {
 			return errors.New("the bytes are not those of an interface value")
 		}
 		return nil
-	})
+	}
+	c := To(func(p unsafe.Pointer) ([]byte, error) {
+		if *(*any)(p) == nil {
+			return nil, nil
+		}
+		return appendAny(make([]byte, 0, 32), p, true)
+	}, func(data []byte, p unsafe.Pointer) error { return parse(zerocopy.String(data), p) })
+	c.Append, c.Parse = appendAny, parse
 	c.Size = func(p unsafe.Pointer) int64 { return dynamicSize(*(*any)(p), 0) }
 	return c
 }
 
-func appendDynamic(dst []byte, value any, ranked bool, depth int) (_ []byte, err error) {
+// dynamicEncoder says how the value of an interface is encoded.
+type dynamicEncoder struct {
+	ranked bool // as a key
+	sorted bool // the members of objects are in the order of their names
+}
+
+func (e dynamicEncoder) append(dst []byte, value any, depth int) (_ []byte, err error) {
 	if depth > MaxDepth {
 		return nil, ErrTooDeep
 	}
@@ -78,39 +93,51 @@ func appendDynamic(dst []byte, value any, ranked bool, depth int) (_ []byte, err
 	case json.Number, float64, float32, int, int8, int16, int32, int64, uint, uint8, uint16, uint32, uint64:
 		number := reflect.ValueOf(v)
 		text := NumberText(number)
-		if dst = append(dst, tagNumber); ranked {
+		if dst = append(dst, tagNumber); e.ranked {
 			dst = appendRank(dst, []byte(text))
 		}
 		return appendText(append(dst, byte(number.Kind())), text), nil
 	case []any:
-		if v == nil && !ranked { // in a key, nil equals empty
+		if v == nil && !e.ranked { // in a key, nil equals empty
 			return append(dst, tagNilArray), nil
 		}
 		dst = append(dst, tagArray)
 		for _, element := range v {
-			if dst, err = appendDynamic(dst, element, ranked, depth+1); err != nil {
+			if dst, err = e.append(dst, element, depth+1); err != nil {
 				return nil, err
 			}
 		}
 		return append(dst, tagEnd), nil
 	case map[string]any:
-		if v == nil && !ranked {
+		if v == nil && !e.ranked {
 			return append(dst, tagNilObject), nil
 		}
-		dst = append(dst, tagObject)
-		for _, name := range SortedNames(v) {
-			if dst, err = appendDynamic(appendText(append(dst, tagString), name), v[name], ranked, depth+1); err != nil {
-				return nil, err
-			}
-		}
-		return append(dst, tagEnd), nil
+		return e.appendObject(dst, v, depth)
 	case time.Time:
-		if !ranked { // the bytes of keys are stored data
+		if !e.ranked { // the bytes of keys are stored data
 			return appendTime(dst, v)
 		}
 	}
 	text, err := MarshalJSON(value)
 	return appendText(append(dst, tagOther), string(text)), cmp.Or(err, CheckReplaced(text, value))
+}
+
+func (e dynamicEncoder) appendObject(dst []byte, object map[string]any, depth int) (_ []byte, err error) {
+	dst = append(dst, tagObject)
+	member := func(name string, value any) bool {
+		dst, err = e.append(appendText(append(dst, tagString), name), value, depth+1)
+		return err == nil
+	}
+	if e.sorted {
+		for _, name := range SortedNames(object) {
+			if !member(name, object[name]) {
+				break
+			}
+		}
+	} else {
+		maps.All(object)(member)
+	}
+	return append(dst, tagEnd), err
 }
 
 // appendTime appends a time with the whole definition of its zone, because nothing looks for zone numbers in here.
@@ -198,6 +225,11 @@ func (d *dynamicDecoder) more() bool {
 }
 
 func (d *dynamicDecoder) text() string {
+	if end := bytes.IndexByte(d.data, 0); end >= 0 && end+1 < len(d.data) && d.data[end+1] == 1 { // nothing is escaped
+		text := d.data[:end]
+		d.data = d.data[end+2:]
+		return zerocopy.String(text)
+	}
 	text, rest, ok := bytes.Cut(d.data, []byte{0, 1})
 	d.data, d.failed = rest, d.failed || !ok
 	if bytes.IndexByte(text, 0) >= 0 {
