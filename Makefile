@@ -20,8 +20,8 @@ LINTER = GOMEMLIMIT=6GiB GOGC=400 "$$(GOWORK=off $(GO) tool -modfile=$(CURDIR)/t
 
 FUZZTIME ?= 10s
 SIZE     ?= 1GB
-MEMORY   ?= 256MiB
-ROUNDS   ?= 3
+ROUNDS   ?= 2
+BASE     ?=
 RUN      ?=
 FULL     ?=
 SEED     ?=
@@ -149,7 +149,7 @@ test-browser:
 	cd test/browser && $(TEST) -tags=integration ./...
 
 # These check that the benchmarks run. TestTPCH is not among them, because it checks the engine's answers against DuckDB's.
-CONTESTS = '^Test(SmallContests|Iterate|Sweep|WordCount|TPCDS|ETL)$$'
+CONTESTS = '^Test(SmallContests|Base|GoCode|TPCDS|ETL)$$'
 
 test-bench: ## Run the contests of the benchmarks on tiny inputs; needs what test-integration needs
 	cd bench && $(TEST) -tags=integration -run=$(CONTESTS) ./...
@@ -280,9 +280,9 @@ soak: ## Run the randomized tests for several hours, with a new seed: RUN=kills,
 	$(if $(filter properties,$(RUNS)),RAPID_CHECKS=1000 go test -count=1 -vet=off -timeout=0 \
 		$$(git grep -lE 'pgregory.net/rapid|fletch/test/seed' -- '*_test.go' ':!test' ':!bench' ':!local' | xargs dirname | sort -u | sed 's|^|./|'))
 
-bench: ## Compare with other engines, GNU sort and a cluster: SIZE=1GB MEMORY=256MiB ROUNDS=3 RUN=wordcount,terasort,groupby,...
+bench: ## Compare with other engines, plain Go and a cluster: RUN=go,etl,tpch,... SIZE=1GB ROUNDS=2 BASE=COMMIT
 	$(if $(findstring postgres,$(RUN)),test/install-tools.sh postgres)
-	cd bench && go run ./cmd/bench --size=$(SIZE) --memory=$(MEMORY) --rounds=$(ROUNDS) $(if $(RUN),--run=$(RUN))
+	cd bench && go run ./cmd/bench --size=$(SIZE) --rounds=$(ROUNDS) --base=$(BASE) $(if $(RUN),--run=$(RUN))
 
 generate: ## Generate code
 	go generate ./...

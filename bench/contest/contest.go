@@ -24,8 +24,6 @@ type Contestant struct {
 	// Servers are the processes that do the work if Program only asks them to. Then their memory is measured, with that
 	// of their descendants, instead of the program's.
 	Servers []int
-	// Background runs in parallel with the program. Its context ends when the program does. It may be nil.
-	Background func(ctx context.Context) error
 }
 
 // Contest is one task for several contestants.
@@ -122,7 +120,7 @@ func (r *rounds) run(ctx context.Context, round, i int) error {
 	defer cancel()
 	usage, err := run(limited, process{
 		program: contestant.Program, args: contestant.Args(output), env: append([]string{"TMPDIR=" + temporary}, contestant.Env...),
-		servers: contestant.Servers, background: contestant.Background, metered: r.metered(round), reportsTime: contestant.ReportsTime,
+		servers: contestant.Servers, metered: r.metered(round), reportsTime: contestant.ReportsTime,
 		session: contestant.Session,
 	})
 	if err != nil {

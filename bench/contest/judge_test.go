@@ -74,19 +74,6 @@ func TestSameTexts(t *testing.T) {
 	}
 }
 
-func TestSortedTexts(t *testing.T) {
-	input := result(t, ".txt", "c\na\nb\nb\n")
-	checkAll(t, &Sorted{Input: input}, ".txt", []string{"a\nb\nb\nc\n"}, []judged{
-		{"parts", []string{"a\n", "b\n", "b\nc\n"}, ""},
-		{"two lines change places", []string{"a\nb\nc\nb\n"}, `line 4 is "b\n", but follows "c\n"`},
-		{"the parts change places", []string{"b\nc\n", "a\nb\n"}, `line 3 is "a\n", but follows "c\n"`},
-		{"a line is missing", []string{"a\nb\nc\n"}, "has 3 lines, but the input has 4"},
-		{"a line occurs twice", []string{"a\nb\nb\nc\nc\n"}, "has 5 lines"},
-		{"another line occurs twice", []string{"a\na\nb\nc\n"}, "the lines differ"},
-		{"a line is changed", []string{"a\nb\nb\nd\n"}, "the lines differ"},
-	})
-}
-
 func TestRowsInAnyOrder(t *testing.T) {
 	const header = "key,n,mean,sum\n"
 	judge := &Rows{Header: []string{"key", "n", "mean", "sum"}, Floats: []string{"mean", "sum"}}

@@ -15,10 +15,7 @@ type lineReader struct {
 }
 
 func newLineReader(result string) (*lineReader, error) {
-	files, err := partsOf(result, ".jsonl")
-	if err != nil {
-		files, err = partsOf(result, ".txt")
-	}
+	files, err := partsOf(result, ".txt")
 	if err != nil {
 		return nil, err
 	}
@@ -40,7 +37,7 @@ func (r *lineReader) next() ([]byte, error) {
 
 func (r *lineReader) Close() error { return r.parts.Close() }
 
-// Same is a Judge for texts that must be the same, byte for byte. A text is a file, or the .txt or .jsonl files of a
+// Same is a Judge for texts that must be the same, byte for byte. A text is a file, or the .txt files of a
 // directory, one after the other.
 type Same struct {
 	first string // the first result

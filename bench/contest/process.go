@@ -31,7 +31,6 @@ type process struct {
 	env         []string // in addition to this process's environment
 	servers     []int    // see Contestant
 	metered     bool     // memory is watched while it runs; otherwise only the kernel's peak of the program is known
-	background  func(context.Context) error
 	reportsTime bool     // see Contestant
 	session     *Session // if not nil, it gets the arguments, and no program starts
 }
@@ -50,18 +49,14 @@ func run(ctx context.Context, p process) (Usage, error) {
 		return Usage{}, err
 	}
 	meter := startMeter(p.watched(cmd.Process.Pid))
-	stopBackground := p.startBackground(ctx)
 	err := cmd.Wait()
 	wall := time.Since(begin)
-	backgroundErr := stopBackground()
 	peak, meterErr := meter.stop()
 	switch {
 	case ctx.Err() != nil:
 		return Usage{}, fmt.Errorf("%s: %w", cmd, context.Cause(ctx))
 	case err != nil:
 		return Usage{}, fmt.Errorf("%s: %w\n%s", cmd, err, output.Bytes())
-	case backgroundErr != nil:
-		return Usage{}, backgroundErr
 	case meterErr != nil:
 		return Usage{}, fmt.Errorf("measure the memory of %s: %w", cmd, meterErr)
 	}
@@ -110,20 +105,6 @@ func (p *process) watched(program int) []int {
 		return p.servers
 	}
 	return []int{program}
-}
-
-// startBackground starts the function that runs in parallel with the program. The returned function stops it.
-func (p *process) startBackground(ctx context.Context) (stop func() error) {
-	if p.background == nil {
-		return func() error { return nil }
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	done := make(chan error, 1)
-	go func() { done <- p.background(ctx) }()
-	return func() error {
-		cancel()
-		return <-done
-	}
 }
 
 // exactPeak returns the largest resident memory of a program or of any process that it waited for. The kernel includes

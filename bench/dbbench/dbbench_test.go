@@ -75,37 +75,6 @@ func (c table) checkUniform(t *testing.T, name string, distinct int) {
 	}
 }
 
-func TestTableToGroup(t *testing.T) {
-	const rows, groups = 2*chunkRows + 1, 100
-	file, err := GroupBy{Rows: rows, Groups: groups, Seed: 1}.File()
-	columns := tableOf(t, file, err)
-	for _, column := range []struct {
-		name, shape string
-		distinct    int
-	}{
-		{"id1", `^id(0\d\d|100)$`, groups},
-		{"id2", `^id(0\d\d|100)$`, groups},
-		{"id3", `^id0{7}\d{3}$`, rows / groups},
-		{"id4", `^[1-9]\d*$`, groups},
-		{"id5", `^[1-9]\d*$`, groups},
-		{"id6", `^[1-9]\d*$`, rows / groups},
-		{"v1", `^[1-5]$`, 5},
-		{"v2", `^([1-9]|1[0-5])$`, 15},
-	} {
-		if n := len(columns[column.name]); n != rows {
-			t.Errorf("%s has %d rows", column.name, n)
-		}
-		shape := regexp.MustCompile(column.shape)
-		for _, text := range columns[column.name] {
-			if !shape.MatchString(text) {
-				t.Fatalf("%s: %q", column.name, text)
-			}
-		}
-		columns.checkUniform(t, column.name, column.distinct)
-	}
-	checkPercents(t, columns["v3"], rows)
-}
-
 // checkPercents checks numbers from 0 to 100 with up to six digits after the point.
 func checkPercents(t *testing.T, texts []string, rows int) {
 	t.Helper()
@@ -128,14 +97,15 @@ func TestTablesToJoin(t *testing.T) {
 	j := Join{Rows: rows, MediumRows: medium, Seed: 1}
 	file, err := j.X()
 	x := tableOf(t, file, err)
-	file, err = j.Medium()
+	file, err = j.Big()
 	m := tableOf(t, file, err)
 	x.checkUniform(t, "id1", 1)
 	x.checkUniform(t, "id2", medium)
 	x.checkUniform(t, "id3", rows)
 	m.checkUniform(t, "id2", medium)
 	checkPercents(t, x["v1"], rows)
-	checkPercents(t, m["v2"], medium)
+	m.checkUniform(t, "id3", rows)
+	checkPercents(t, m["v2"], rows)
 	for number, name := range map[string]string{"id1": "id4", "id2": "id5", "id3": "id6"} {
 		for _, c := range []table{x, m} {
 			for i, n := range c[number] {
@@ -181,9 +151,8 @@ func TestTablesToJoin(t *testing.T) {
 
 func TestFilesDependOnTheSeed(t *testing.T) {
 	files := map[string]func(seed uint64) (chunks.File, error){
-		"group-by": func(seed uint64) (chunks.File, error) { return GroupBy{Rows: 1000, Groups: 10, Seed: seed}.File() },
-		"x":        func(seed uint64) (chunks.File, error) { return Join{Rows: 1000, MediumRows: 10, Seed: seed}.X() },
-		"medium":   func(seed uint64) (chunks.File, error) { return Join{Rows: 1000, MediumRows: 10, Seed: seed}.Medium() },
+		"x":   func(seed uint64) (chunks.File, error) { return Join{Rows: 1000, MediumRows: 10, Seed: seed}.X() },
+		"big": func(seed uint64) (chunks.File, error) { return Join{Rows: 1000, MediumRows: 10, Seed: seed}.Big() },
 	}
 	for name, file := range files {
 		text := func(seed uint64) string {
@@ -220,9 +189,6 @@ func TestKeysAreDistinctAtAnySize(t *testing.T) {
 }
 
 func TestConfigsAreValidated(t *testing.T) {
-	if _, err := (GroupBy{Rows: 10}).File(); err == nil {
-		t.Error("a table without groups is no error")
-	}
 	if _, err := (Join{Rows: 10}).X(); err == nil {
 		t.Error("a join with a table without rows is no error")
 	}

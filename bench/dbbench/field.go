@@ -1,10 +1,8 @@
-// Package dbbench makes the data of db-benchmark, which H2O.ai began and DuckDB Labs continues: the table for its
-// group-by questions, and the tables for its join questions. Shapes and distributions are those of groupby-datagen.R
-// and join-datagen.R, without missing values. The random numbers differ.
+// Package dbbench has the largest join of db-benchmark, which H2O.ai began and DuckDB Labs continues, and makes its
+// tables. Shapes and distributions are those of join-datagen.R, without missing values. The random numbers differ.
 package dbbench
 
 import (
-	"math"
 	"math/bits"
 	"math/rand/v2"
 	"strconv"
@@ -24,14 +22,8 @@ func appendInt(row []byte, n int64) []byte {
 	return append(strconv.AppendInt(row, n, 10), ',')
 }
 
-// appendName appends a number as a name with at least the given number of digits, such as id042, and a comma.
-func appendName(row []byte, n int64, digits int) []byte {
-	row = append(row, "id"...)
-	for least := int64(math.Pow10(digits - 1)); n < least && least > 1; least /= 10 {
-		row = append(row, '0')
-	}
-	return appendInt(row, n)
-}
+// appendName appends a number as a name, such as id42, and a comma.
+func appendName(row []byte, n int64) []byte { return appendInt(append(row, "id"...), n) }
 
 // appendPercent appends a number from 0 to 100, and ends the row. The number is uniform in steps of a millionth and has
 // no trailing zeros.

@@ -8,48 +8,36 @@ import (
 	"fletch/bench/chunks"
 )
 
-// Join describes the tables for the join questions: X, which is large, and the three that are joined with it. Nine tenths
-// of the keys on either side are also on the other. db-benchmark's Medium has a thousandth of the rows of X.
+// Join describes the two tables, X and Big. Nine tenths of the keys on either side are also on the other.
 type Join struct {
-	Rows       int64 // of X
-	MediumRows int64
+	Rows       int64 // of each table
+	MediumRows int64 // distinct values of id2; a thousandth of the rows in db-benchmark
 	Seed       uint64
 }
 
-// X describes the CSV file of the large table:
+// X describes the CSV file of the first table:
 //
 //	id1            few keys: one for each million rows
-//	id2            the join keys, which are also in Medium: MediumRows of them, uniform
-//	id3            keys that occur only once in X
+//	id2            MediumRows keys, uniform
+//	id3            the join keys, which occur only once
 //	id4, id5, id6  the same three keys as names: id42
 //	v1             numbers from 0 to 100 with up to six digits after the point
 func (j Join) X() (chunks.File, error) {
-	return j.file("x", j.Rows, j.fillX)
-}
-
-// Small describes the CSV file of the table that has each id1 once, with id4 and v2.
-func (j Join) Small() (chunks.File, error) {
-	return j.file("small", j.few().n, j.fillSmall)
+	return j.file("x", j.fillX)
 }
 
 // Big describes the CSV file of the table that has the size and the keys of X, each id3 only once, and v2.
 func (j Join) Big() (chunks.File, error) {
-	return j.file("big", j.Rows, j.fillBig)
+	return j.file("big", j.fillBig)
 }
 
-// Medium describes the CSV file of the table between Small and Big. It has id1, id2, id4 and id5 as in X, but each id2 only once, and
-// v2, which is like v1.
-func (j Join) Medium() (chunks.File, error) {
-	return j.file("medium", j.MediumRows, j.fillMedium)
-}
-
-func (j Join) file(table string, rows int64, fill func([]byte, int64) []byte) (chunks.File, error) {
+func (j Join) file(table string, fill func([]byte, int64) []byte) (chunks.File, error) {
 	if j.Rows < 1 || j.MediumRows < 1 {
 		return chunks.File{}, errors.New("a table to join needs at least one row")
 	}
 	return chunks.File{
 		Name:   fmt.Sprintf("join-%s-%d-by-%d-rows-seed-%d.csv", table, j.Rows, j.MediumRows, j.Seed),
-		Chunks: (rows + chunkRows - 1) / chunkRows,
+		Chunks: (j.Rows + chunkRows - 1) / chunkRows,
 		Fill:   fill,
 	}, nil
 }
@@ -68,39 +56,6 @@ func (j Join) fillX(b []byte, n int64) []byte {
 	random := rand.NewPCG(j.Seed, uint64(2*n))
 	for row := n * chunkRows; row < min((n+1)*chunkRows, j.Rows); row++ {
 		b = appendKeys(b, few.left(draw(random, few.n)), joined.left(draw(random, joined.n)), single.left(row))
-		b = appendPercent(b, random)
-	}
-	return b
-}
-
-func (j Join) fillMedium(b []byte, n int64) []byte {
-	b = b[:0]
-	if n == 0 {
-		b = append(b, "id1,id2,id4,id5,v2\n"...)
-	}
-	few, joined, shuffled := j.few(), j.joined(), newPermutation(j.MediumRows)
-	random := rand.NewPCG(j.Seed, uint64(2*n+1))
-	for row := n * chunkRows; row < min((n+1)*chunkRows, j.MediumRows); row++ {
-		id1, id2 := few.right(draw(random, few.n)), joined.right(shuffled.at(row))
-		b = appendInt(b, id1)
-		b = appendInt(b, id2)
-		b = appendName(b, id1, 1)
-		b = appendName(b, id2, 1)
-		b = appendPercent(b, random)
-	}
-	return b
-}
-
-func (j Join) fillSmall(b []byte, n int64) []byte {
-	b = b[:0]
-	if n == 0 {
-		b = append(b, "id1,id4,v2\n"...)
-	}
-	few := j.few()
-	random := rand.NewPCG(j.Seed+1, uint64(2*n))
-	for row := n * chunkRows; row < min((n+1)*chunkRows, few.n); row++ {
-		b = appendInt(b, few.right(row))
-		b = appendName(b, few.right(row), 1)
 		b = appendPercent(b, random)
 	}
 	return b
@@ -125,7 +80,7 @@ func appendKeys(b []byte, id1, id2, id3 int64) []byte {
 	b = appendInt(b, id1)
 	b = appendInt(b, id2)
 	b = appendInt(b, id3)
-	b = appendName(b, id1, 1)
-	b = appendName(b, id2, 1)
-	return appendName(b, id3, 1)
+	b = appendName(b, id1)
+	b = appendName(b, id2)
+	return appendName(b, id3)
 }

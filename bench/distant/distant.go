@@ -22,23 +22,16 @@ import (
 type Proxy struct {
 	URL string
 
-	server   string // its address
-	latency  time.Duration
-	rate     float64 // of the responses on one connection, in bytes a second; zero: unlimited
-	requests atomic.Int64
-	bytes    atomic.Int64 // of responses
-	trips    atomic.Int64 // see RoundTrips
-	stop     context.CancelFunc
-	running  sync.WaitGroup
+	server  string // its address
+	latency time.Duration
+	rate    float64 // of the responses on one connection, in bytes a second; zero: unlimited
+	stop    context.CancelFunc
+	running sync.WaitGroup
 }
 
-// Start starts a proxy for a server such as http://127.0.0.1:7070. It runs until Close.
-func Start(ctx context.Context, url string, latency time.Duration) (*Proxy, error) {
-	return StartLimited(ctx, url, latency, 0)
-}
-
-// StartLimited is Start for a proxy whose connections each return at most so many bytes a second.
-func StartLimited(ctx context.Context, url string, latency time.Duration, rate float64) (*Proxy, error) {
+// Start starts a proxy for a server such as http://127.0.0.1:7070. Each of its connections returns at most rate bytes a
+// second, unless that is 0. It runs until Close.
+func Start(ctx context.Context, url string, latency time.Duration, rate float64) (*Proxy, error) {
 	server, err := netip.ParseAddrPort(strings.TrimPrefix(url, "http://"))
 	if err != nil || !server.Addr().IsLoopback() {
 		return nil, fmt.Errorf("%s is not on the loopback interface", url)
@@ -61,15 +54,6 @@ func StartLimited(ctx context.Context, url string, latency time.Duration, rate f
 	})
 	return p, nil
 }
-
-// Requests returns how many requests there were.
-func (p *Proxy) Requests() int64 { return p.requests.Load() }
-
-// Bytes returns the size of all responses. The last ones of a connection count once it is closed.
-func (p *Proxy) Bytes() int64 { return p.bytes.Load() }
-
-// RoundTrips returns the length of the longest chain of requests of which each came after the delay of the one before.
-func (p *Proxy) RoundTrips() int64 { return p.trips.Load() }
 
 // Close ends the proxy and all connections.
 func (p *Proxy) Close() {
@@ -110,8 +94,7 @@ func (p *Proxy) respond(to io.Writer, from io.Reader, asked *atomic.Pointer[time
 	const chunkBytes = 256 << 10
 	var due time.Time
 	for {
-		n, err := io.CopyN(to, from, chunkBytes)
-		if p.bytes.Add(n); err != nil {
+		if _, err := io.CopyN(to, from, chunkBytes); err != nil {
 			return
 		}
 		if p.rate > 0 {
@@ -129,10 +112,7 @@ func (p *Proxy) forward(to io.Writer, from *bufio.Reader, asked *atomic.Pointer[
 	if _, err := from.Peek(1); err != nil {
 		return err
 	}
-	p.requests.Add(1)
-	before := p.trips.Load()
 	time.Sleep(p.latency)
-	p.trips.CompareAndSwap(before, before+1)
 	asked.Store(new(time.Now()))
 	request, err := http.ReadRequest(bufio.NewReader(io.TeeReader(from, to)))
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Each request of a connection is delayed and counted, and arrives as it was sent.
+// Each request of a connection is delayed, and arrives as it was sent.
 func TestProxy(t *testing.T) {
 	const latency = 20 * time.Millisecond
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -17,7 +17,7 @@ func TestProxy(t *testing.T) {
 		io.WriteString(w, "http://"+r.Host+r.URL.EscapedPath()+string(body))
 	}))
 	defer server.Close()
-	p, err := Start(t.Context(), server.URL, latency)
+	p, err := Start(t.Context(), server.URL, latency, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,17 +34,14 @@ func TestProxy(t *testing.T) {
 			t.Errorf("%d bytes came back as %.60q after %v: %v", len(body), got, took, err)
 		}
 	}
-	if n, trips := p.Requests(), p.RoundTrips(); n != 3 || trips != 3 {
-		t.Errorf("%d requests and %d round trips, want 3", n, trips)
-	}
 }
 
-// A response takes at least as long as the rate demands, and its bytes are counted.
+// A response takes at least as long as the rate demands.
 func TestRate(t *testing.T) {
 	const bytes, rate = 2 << 20, 40e6
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Write(make([]byte, bytes)) }))
 	defer server.Close()
-	p, err := StartLimited(t.Context(), server.URL, 0, rate)
+	p, err := Start(t.Context(), server.URL, 0, rate)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,13 +53,13 @@ func TestRate(t *testing.T) {
 	n, err := io.Copy(io.Discard, answer.Body)
 	took := time.Since(began)
 	answer.Body.Close()
-	if p.Close(); err != nil || n != bytes || took.Seconds() < bytes/rate || p.Bytes() < bytes {
-		t.Errorf("%d bytes came after %v, and %d were counted: %v", n, took, p.Bytes(), err)
+	if p.Close(); err != nil || n != bytes || took.Seconds() < bytes/rate {
+		t.Errorf("%d bytes came after %v: %v", n, took, err)
 	}
 }
 
 func TestOnlyThisMachine(t *testing.T) {
-	if _, err := Start(t.Context(), "http://192.0.2.1:80", 0); err == nil {
+	if _, err := Start(t.Context(), "http://192.0.2.1:80", 0, 0); err == nil {
 		t.Error("it forwards to another machine")
 	}
 }

@@ -4,7 +4,6 @@ package duck
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -51,66 +50,21 @@ func rowsOf(t *testing.T, query string) []string {
 	return append([]string{header}, rows...)
 }
 
-const toGroup = `id1,id2,id3,id4,id5,id6,v1,v2,v3
-id001,id001,id0000000001,1,1,1,1,10,0.25
-id001,id002,id0000000001,1,2,1,2,20,0.5
-id002,id001,id0000000002,2,1,2,3,30,100
-id001,id001,id0000000001,1,1,1,5,40,7
-`
-
-func TestGroupBy(t *testing.T) {
-	input := newFile(t, "table.csv", toGroup)
-	for question, want := range map[int][]string{
-		1: {"key,value", "id001,8", "id002,3"},
-		2: {"id1,id2,value", "id001,id001,6", "id001,id002,2", "id002,id001,3"},
-		3: {"key,v1,v3", "id0000000001,8,2.5833333333333335", "id0000000002,3,100.0"},
-		4: {"key,v1,v2,v3", "1,2.6666666666666665,23.333333333333332,2.5833333333333335", "2,3.0,30.0,100.0"},
-		5: {"key,v1,v2,v3", "1,8,70,7.75", "2,3,30,100.0"},
-		7: {"key,value", "id0000000001,-5", "id0000000002,-27"},
-		8: {"key,value", "1,0.5", "1,7.0", "2,100.0"},
-		10: {
-			"id1,id2,id3,id4,id5,id6,v3,count", "id001,id001,id0000000001,1,1,1,7.25,2",
-			"id001,id002,id0000000001,1,2,1,0.5,1", "id002,id001,id0000000002,2,1,2,100.0,1",
-		},
-	} {
-		query, err := GroupBy(question, input)
-		if err != nil {
+func TestJoin(t *testing.T) {
+	table := func(csv string) string {
+		file := filepath.Join(t.TempDir(), "table.parquet")
+		if err := Convert(t.Context(), newFile(t, "table.csv", csv), Config{Output: file, Cores: 1}); err != nil {
 			t.Fatal(err)
 		}
-		if got := rowsOf(t, query); !slices.Equal(got, want) {
-			t.Errorf("question %d: got %q\nwant %q", question, got, want)
-		}
+		return file
 	}
-	if _, err := GroupBy(11, input); err == nil || !strings.Contains(err.Error(), "groupby-11") {
-		t.Errorf("question 11: %v", err)
+	x := table("id1,id2,id3,id4,id5,id6,v1\n1,10,5,id1,id10,id5,0.5\n1,11,6,id1,id11,id6,1\n")
+	y := table("id1,id2,id3,id4,id5,id6,v2\n3,12,7,id3,id12,id7,8\n3,13,5,id3,id13,id5,99.5\n")
+	want := []string{
+		"id1,id2,id3,id4,id5,id6,v1,y_id1,y_id2,y_id4,y_id5,y_id6,v2",
+		"1,10,5,id1,id10,id5,0.5,3,13,id3,id13,id5,99.5",
 	}
-}
-
-func TestJoin(t *testing.T) {
-	x := newFile(t, "x.csv", "id1,id2,id3,id4,id5,id6,v1\n1,10,5,id1,id10,id5,0.5\n1,11,6,id1,id11,id6,1\n2,10,7,id2,id10,id7,2\n")
-	medium := newFile(t, "medium.csv", "id1,id2,id4,id5,v2\n3,12,id3,id12,8\n3,10,id3,id10,99.5\n")
-	want := []string{"id1,id2,id3,id4,id5,id6,v1,y_id1,y_id4,y_id5,v2", "1,10,5,id1,id10,id5,0.5,3,id3,id10,99.5", "2,10,7,id2,id10,id7,2.0,3,id3,id10,99.5"}
-	query, err := Join(2, x, medium)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := rowsOf(t, query); !slices.Equal(got, want) {
+	if got := rowsOf(t, Join(x, y)); !slices.Equal(got, want) {
 		t.Errorf("got %q\nwant %q", got, want)
-	}
-}
-
-func TestSums(t *testing.T) {
-	const rows, keys = 1000, 30
-	want := map[int64]int64{}
-	for i := range int64(rows) {
-		want[i%keys*2654435761%4294967291] += i
-	}
-	lines := []string{}
-	for key, sum := range want {
-		lines = append(lines, fmt.Sprintf("%d,%d", key, sum))
-	}
-	slices.Sort(lines)
-	if got := rowsOf(t, Sums(rows, keys)); got[0] != "key,value" || !slices.Equal(got[1:], lines) || len(want) != keys {
-		t.Errorf("got %q\nwant %q", got, lines)
 	}
 }

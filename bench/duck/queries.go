@@ -27,6 +27,8 @@ func Query(set queries.Set, number int, dir string) (string, error) {
 	return fmt.Sprintf("with %s %s", strings.Join(tables, ", "), query), err
 }
 
+func readParquet(file string) string { return fmt.Sprintf("from read_parquet(%s)", quote(file)) }
+
 // CopyInOrder writes the rows of a query to a single file, in order.
 func CopyInOrder(ctx context.Context, query string, c Config) error {
 	return write(ctx, query, "format csv, header true", c)

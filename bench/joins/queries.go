@@ -17,9 +17,6 @@ var files embed.FS
 // Set has the queries. They read the tables as python/make_joins.py writes them.
 var Set = queries.Set{Name: "joins", Files: files}
 
-// Cyclic lists the queries whose conditions form a cycle.
-var Cyclic = []int{5, 13, 14}
-
 // Titles describes the queries, by number.
 var Titles = map[int]string{
 	1:  "rare keywords (JOB 6)",

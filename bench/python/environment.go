@@ -1,5 +1,5 @@
-// Package python installs the Python packages that take part in the benchmarks: Polars, DataFusion, Spark and Daft, for
-// which run.py does the work, the program tpchgen-cli, and PyIceberg and delta-rs.
+// Package python installs the Python packages that take part in the benchmarks: Polars, DataFusion and Spark, for which
+// run.py does the work, and the program tpchgen-cli.
 package python
 
 import (
@@ -22,11 +22,8 @@ const program = "python3.14"
 //go:embed requirements.txt
 var requirements []byte
 
-//go:embed rivals.txt
-var rivalRequirements []byte
-
-//go:embed tables.txt
-var tableRequirements []byte
+//go:embed spark.txt
+var sparkRequirements []byte
 
 // Install makes a Python environment with the required packages in a directory, and returns its interpreter. If the
 // directory has one with the same Python and requirements, Install keeps it. Processes that install the same environment
@@ -35,23 +32,9 @@ func Install(ctx context.Context, dir string) (interpreter string, err error) {
 	return install(ctx, dir, requirements)
 }
 
-// InstallRivals is Install for an environment with Spark and Daft.
-func InstallRivals(ctx context.Context, dir string) (interpreter string, err error) {
-	return install(ctx, dir, rivalRequirements)
-}
-
-// InstallTables is Install for an environment with PyIceberg and delta-rs.
-func InstallTables(ctx context.Context, dir string) (interpreter string, err error) {
-	return install(ctx, dir, tableRequirements)
-}
-
-// InstallFile is Install for the requirements in a file.
-func InstallFile(ctx context.Context, dir, file string) (interpreter string, err error) {
-	requirements, err := os.ReadFile(file)
-	if err != nil {
-		return "", err
-	}
-	return install(ctx, dir, requirements)
+// InstallSpark is Install for an environment with Spark.
+func InstallSpark(ctx context.Context, dir string) (interpreter string, err error) {
+	return install(ctx, dir, sparkRequirements)
 }
 
 func install(ctx context.Context, dir string, requirements []byte) (interpreter string, err error) {

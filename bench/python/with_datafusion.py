@@ -3,8 +3,6 @@
 import datafusion
 import pyarrow as pa
 
-TYPES = {str: pa.string(), int: pa.int32(), float: pa.float64()}
-
 session = datafusion.SessionContext()
 
 
@@ -18,25 +16,15 @@ def count_words(text, output):
 
 
 def answer(question, tables, output, in_order=False):
-    """Answers a question in SQL. Tables are pairs of a file and its columns, by name."""
-    for name, (file, columns) in tables.items():
-        if file.endswith(".parquet"):
-            session.register_parquet(name, file)
-            continue
-        session.register_csv(name, file, schema=pa.schema([(column, TYPES[of]) for column, of in columns.items()]))
+    """Answers a question in SQL. tables has the Parquet files, by name."""
+    for name, file in tables.items():
+        session.register_parquet(name, file)
     copy(question, output + ("/answer.csv" if in_order else "/"))
 
 
 def sort_lines(text, output):
     register_lines(text, pa.string())  # with string_view, this takes more time and twice the memory
     copy("select line from text order by line", output + "/sorted.txt", "format.has_header false, format.quote_style 'Never'")
-
-
-def copy_columns(file, columns, output):
-    """Copies columns of a Parquet file."""
-    session.register_parquet("x", file)
-    path = output.replace("'", "''")
-    session.sql(f"copy (select {', '.join(columns)} from x) to '{path}/' stored as parquet options (format.compression 'zstd(3)')").collect()
 
 
 def register_lines(text, line_type):

@@ -15,8 +15,8 @@ db.execute(f"""create secret (type s3, url_style 'path', use_ssl false, region '
 
 
 def answer(question, tables, output, in_order=False):
-    """Answers a question in SQL. Tables are pairs of a Parquet file and its columns, by name. A view would read the footer once more."""
-    names = ", ".join(f"{name} as not materialized (from read_parquet('{file}'))" for name, (file, _) in tables.items())
+    """Answers a question in SQL. tables has the Parquet files, by name. A view would read the footer once more."""
+    names = ", ".join(f"{name} as not materialized (from read_parquet('{file}'))" for name, file in tables.items())
     question = question.strip().removesuffix(";")
     question = ", " + question.removeprefix("with ") if question.startswith("with ") else question
     db.execute(f"copy (with {names} {question}) to '{output}' (format csv, header true)")

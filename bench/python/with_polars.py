@@ -6,10 +6,10 @@ Each result is one file. Writing several files is no faster, nor is using the in
 import polars as pl
 
 import polars_etl
-
-TYPES = {str: pl.String, int: pl.Int32, float: pl.Float64}
+import polars_gocode
 
 run_etl = polars_etl.run
+run_gocode = polars_gocode.run
 
 
 def count_words(text, output):
@@ -18,22 +18,13 @@ def count_words(text, output):
 
 
 def answer(question, tables, output, in_order=False):
-    """Answers a question in SQL. Tables are pairs of a file and its columns, by name."""
-    frames = {
-        name: pl.scan_parquet(file) if file.endswith(".parquet")
-        else pl.scan_csv(file, schema={column: TYPES[of] for column, of in columns.items()}, quote_char=None)
-        for name, (file, columns) in tables.items()
-    }
+    """Answers a question in SQL. tables has the Parquet files, by name."""
+    frames = {name: pl.scan_parquet(file) for name, file in tables.items()}
     pl.SQLContext(frames).execute(question).sink_csv(output, maintain_order=in_order)
 
 
 def sort_lines(text, output):
     lines(text).sort("line").sink_csv(output, include_header=False, quote_style="never")
-
-
-def copy_columns(file, columns, output):
-    """Copies columns of a Parquet file. The result is a directory with one file."""
-    pl.scan_parquet(file).select(columns).sink_parquet(output + "/all.parquet", compression="zstd", maintain_order=False, mkdir=True)
 
 
 def lines(text):

@@ -21,10 +21,6 @@ session = SparkSession.builder.master(f"local[{CORES}]").config(map={
     "spark.driver.extraJavaOptions": f"-XX:+UseParallelGC -Djava.io.tmpdir={tempfile.gettempdir()}",
     # The default of 200 is for clusters. Spark merges partitions that turn out to be small.
     "spark.sql.shuffle.partitions": 4 * CORES,
-    # Hash joins and more broadcasts speed up the large joins of TPC-H. An uncompressed shuffle gains nothing.
-    "spark.sql.join.preferSortMergeJoin": False,
-    "spark.sql.adaptive.maxShuffledHashJoinLocalMapThreshold": "256m",
-    "spark.sql.autoBroadcastJoinThreshold": "64m",
     # Arithmetic is a little faster if an overflow is no error.
     "spark.sql.ansi.enabled": False,
 }).getOrCreate()
@@ -33,13 +29,6 @@ session = SparkSession.builder.master(f"local[{CORES}]").config(map={
 def count_words(text, output):
     words = session.read.text(text).select(F.explode(F.split("value", " ")).alias("key")).where(F.col("key") != "")
     write(words.groupBy("key").agg(F.count("*").alias("value")), output)
-
-
-def answer(question, tables, output, in_order=False):
-    """Answers a question in SQL. Tables are pairs of a Parquet file and its columns, by name."""
-    for name, (file, _) in tables.items():
-        session.read.parquet(file).createOrReplaceTempView(name)
-    write(session.sql(question), output)
 
 
 def sort_lines(text, output):

@@ -4,11 +4,10 @@
 //
 //	tables.txt      the names of the tables; the data of each is a file NAME.parquet
 //	queries/NN.sql  query NN, whose answer has only one correct order
-//
-// A peer that needs its own version of a query has it in python/ENGINE_queries/DIRECTORY/NN.sql.
 package queries
 
 import (
+	"cmp"
 	"embed"
 	"fmt"
 	"io/fs"
@@ -19,7 +18,8 @@ import (
 type Set struct {
 	Name  string // of the directory; also the peers' flag --work
 	Files embed.FS
-	Only  []int // if not nil, the numbers of the queries that take part, in order
+	// SameAs has the queries that have no file, each with the number of a query that has the same answer.
+	SameAs map[int]int
 }
 
 // Tables returns the names of the tables.
@@ -30,11 +30,8 @@ func (s Set) Tables() ([]string, error) {
 
 // Numbers returns the numbers of the queries in order. They may have gaps.
 func (s Set) Numbers() (numbers []int) {
-	if s.Only != nil {
-		return s.Only
-	}
 	for n := range 100 {
-		if _, err := fs.Stat(s.Files, fileOf(n)); err == nil {
+		if _, err := fs.Stat(s.Files, s.fileOf(n)); err == nil {
 			numbers = append(numbers, n)
 		}
 	}
@@ -43,11 +40,13 @@ func (s Set) Numbers() (numbers []int) {
 
 // SQL returns a query.
 func (s Set) SQL(number int) (string, error) {
-	text, err := s.Files.ReadFile(fileOf(number))
+	text, err := s.Files.ReadFile(s.fileOf(number))
 	if err != nil {
 		return "", fmt.Errorf("%s has no query %d: choose one of %v", s.Name, number, s.Numbers())
 	}
 	return string(text), nil
 }
 
-func fileOf(number int) string { return fmt.Sprintf("queries/%02d.sql", number) }
+func (s Set) fileOf(number int) string {
+	return fmt.Sprintf("queries/%02d.sql", cmp.Or(s.SameAs[number], number))
+}

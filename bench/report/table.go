@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 	"text/tabwriter"
-	"time"
 )
 
 // Row is the result of one contestant in one benchmark. A zero number means that the row has no such value.
@@ -24,7 +23,6 @@ type Row struct {
 	Files      int                `json:"files,omitempty"` // of the result
 	OutputMB   float64            `json:"output_mb,omitempty"`
 	Speed      map[string]float64 `json:"speed,omitempty"` // by contestant: how many times as fast as that one
-	Bytes      float64            `json:"bytes,omitempty"` // in benchmarks that measure memory
 	Targets    []Target           `json:"targets,omitempty"`
 	Notes      []string           `json:"notes,omitempty"` // additional information, such as a ratio without a target
 }
@@ -39,11 +37,6 @@ type Target struct {
 // AtMost returns the target that a value must not exceed a bound.
 func AtMost(what string, value, bound float64, unit string) Target {
 	return Target{What: strings.TrimSpace(fmt.Sprintf("%s <= %g %s", what, bound, unit)), Value: value, Met: value <= bound}
-}
-
-// AtLeast returns the target that a value must reach a bound.
-func AtLeast(what string, value, bound float64, unit string) Target {
-	return Target{What: strings.TrimSpace(fmt.Sprintf("%s >= %g %s", what, bound, unit)), Value: value, Met: value >= bound}
 }
 
 // WriteJSON writes the rows as one JSON array.
@@ -112,18 +105,10 @@ func line(table *tabwriter.Writer, cells ...string) {
 }
 
 func measure(r Row) string {
-	if r.Bytes != 0 {
-		return number("%.0f B", r.Bytes)
-	}
-	d := time.Duration(r.Seconds * float64(time.Second))
-	switch {
-	case d >= time.Second:
+	if r.Seconds >= 1 {
 		return number("%.2f s", r.Seconds)
-	case d >= time.Millisecond:
-		return threeDigits(r.Seconds*1e3) + " ms"
-	default:
-		return number("%.1f ns", r.Seconds*1e9)
 	}
+	return threeDigits(r.Seconds*1e3) + " ms"
 }
 
 func number(format string, f float64) string {

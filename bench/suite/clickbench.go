@@ -12,10 +12,11 @@ import (
 
 var clickBenchWorkload = workload{
 	title: "ClickBench", queries: clickbench.Set, generate: generateHits,
-	floats: []string{"mean"},
-	jobs: []queryJob{
-		{name: fletch, command: "./jobs/clickbench", mean: map[string]float64{duckdb: 0.8, polars: 1.25}, worst: 1.5},
-	},
+	floats:    []string{"mean"},
+	job:       "./jobs/clickbench",
+	opponents: allPeers,
+	mean:      bounds{duckdb: 0.8, polars: 1.25},
+	worst:     bounds{duckdb: 1.5},
 }
 
 // generateHits lets DuckDB write the table, so that its encodings are not chosen by Fletch.

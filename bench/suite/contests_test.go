@@ -3,17 +3,19 @@
 package suite
 
 import (
-	"io"
 	"log"
+	"maps"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
-	"fletch/bench/contest"
 	"fletch/bench/etl"
+	"fletch/bench/gocode"
+	"fletch/bench/joins"
 	"fletch/bench/report"
-	"fletch/internal/base/sys/machine"
+	"fletch/bench/tpch"
 )
 
 // work holds the programs of the tests, so that each is linked only once.
@@ -34,75 +36,94 @@ func TestMain(m *testing.M) {
 func newConfig(t *testing.T) Config {
 	t.Helper()
 	return Config{
-		Module: "..", Repository: "../..", Work: work, Bytes: 1e6, Words: 10_000, MemoryBytes: machine.LeastMemory,
+		Module: "..", Repository: "../..", Work: work, Bytes: 1e6, Words: 10_000,
 		Rounds: 1, Timeout: 10 * time.Minute, Progress: t.Output(),
-	}
-}
-
-// The word count has Fletch twice. Only the general path has targets.
-func TestWordCount(t *testing.T) {
-	rows, err := wordCount(t.Context(), newConfig(t))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var got []string
-	for _, r := range rows {
-		got = append(got, r.Contestant)
-		if r.Rate <= 0 || r.CoreRate <= 0 || r.PeakMB <= 0 || (len(r.Targets) > 0) != (r.Contestant == fletch) {
-			t.Errorf("%+v", r)
-		}
-	}
-	if want := []string{limit, duckdb, polars, datafusion, fletch, withWords}; !slices.Equal(got, want) {
-		t.Errorf("the contestants are %q, want %q", got, want)
 	}
 }
 
 // The benchmarks that compare Fletch with others run with very small inputs, to check that all results are the same.
 func TestSmallContests(t *testing.T) {
-	clickBench := []string{duckdb, polars, datafusion}
-	for _, job := range clickBenchWorkload.jobs {
-		clickBench = append(clickBench, job.name)
-	}
-	joinQueries := len(skewedJoins.queries.Numbers()) + len(tpchJoins.queries.Numbers())
-	c := newConfig(t)
+	all := []string{duckdb, polars, datafusion, fletch}
+	two := []string{duckdb, polars, fletch}
+	goJobs := len(gocode.Titles)
 	for name, contestants := range map[string][]string{
-		"spill":           {duckdb, "fletch 4 GiB", "fletch 64 MiB"},
-		"wordcount-small": {"fletch 4 GiB", "fletch 64 MiB"},
-		"groupby":         slices.Repeat([]string{duckdb, polars, datafusion, fletch}, len(groupBys)),
-		"parquet":         slices.Repeat([]string{duckdb, polars, datafusion, fletch}, len(groupBys)+1),
-		"join":            slices.Repeat([]string{duckdb, polars, datafusion, fletch}, len(joins)),
-		"join-parquet":    slices.Repeat([]string{duckdb, polars, datafusion, fletch}, len(joins)),
-		"joins":           slices.Repeat([]string{duckdb, polars, orderedByHand, fletch}, joinQueries+2),
-		"sort":            {gnuSort, duckdb, polars, datafusion, fletch},
-		"types":           {byHand, fletch},
-		"calls":           {byHand, fletch, byHand, fletch, byHand, fletch, "fletch, all reused", onCluster},
-		"postgres":        slices.Repeat([]string{psql, fletch}, 3*len(tableShapes)),
-		"terasort":        {gnuSort, fletch},
-		"clickbench":      slices.Repeat(clickBench, 43+1),
-		"linear":          slices.Repeat([]string{fletch}, 5),
+		"wordcount":  all,
+		"sort":       all,
+		"join":       all,
+		"joins":      slices.Repeat(two, len(joins.Titles)+1),
+		"store":      slices.Repeat(two, tpch.Queries+1),
+		"clickbench": slices.Repeat(all, 43+1),
+		"large":      slices.Repeat([]string{fletch}, goJobs+1),
+		"cluster":    append(slices.Repeat([]string{embedded, onCluster}, goJobs+2), onCluster),
 	} {
-		rows, err := Run(t.Context(), c, []string{name})
-		if err != nil {
-			t.Fatal(err)
-		}
-		var got []string
-		for _, r := range rows {
-			got = append(got, r.Contestant)
-			if r.Seconds <= 0 || r.PeakMB <= 0 {
-				t.Errorf("%s: %+v", name, r)
+		t.Run(name, func(t *testing.T) {
+			c := newConfig(t)
+			if name == "store" {
+				c.Bytes = tpchBytes
 			}
-		}
-		if !slices.Equal(got, contestants) {
-			t.Errorf("%s has the contestants %q, want %q", name, got, contestants)
-		}
-		if own := rows[len(rows)-1]; len(own.Targets) == 0 {
-			t.Errorf("%s has no target", name)
-		}
+			rows, err := Run(t.Context(), c, []string{name})
+			if err != nil {
+				t.Fatal(err)
+			}
+			checkContestants(t, rows, contestants)
+		})
 	}
 }
 
-// At scale 0.01, query 17 would find no rows.
-func TestTPCH(t *testing.T) { testWorkload(t, tpchWorkload, 20e6) }
+// checkContestants checks whose rows there are, that they have times, and that the last has a target.
+func checkContestants(t *testing.T, rows []report.Row, want []string) {
+	t.Helper()
+	var got []string
+	for _, r := range rows {
+		got = append(got, r.Contestant)
+		if r.Seconds <= 0 || r.PeakMB <= 0 && r.Contestant != onCluster {
+			t.Errorf("%+v", r)
+		}
+	}
+	if !slices.Equal(got, want) {
+		t.Fatalf("the contestants are %q, want %q", got, want)
+	}
+	if own := rows[len(rows)-1]; len(own.Targets) == 0 {
+		t.Errorf("%+v has no target", own)
+	}
+}
+
+func TestBase(t *testing.T) {
+	c := newConfig(t)
+	c.Base = "HEAD"
+	rows, err := wordCount(t.Context(), c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkContestants(t, rows, []string{duckdb, polars, datafusion, base, fletch})
+	c.Base = "no-such-commit"
+	if _, err := wordCount(t.Context(), c); err == nil || !strings.Contains(err.Error(), c.Base) {
+		t.Errorf("error %v", err)
+	}
+}
+
+// All programs must give the same rows.
+func TestGoCode(t *testing.T) {
+	rows, err := goWorkload.againstPeers(t.Context(), newConfig(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	ran := map[string]int{}
+	for _, r := range rows {
+		if r.OutputMB > 0 {
+			ran[r.Contestant]++
+		}
+	}
+	if want := map[string]int{plain: 17, duckdb: 16, polars: 14, fletch: 18}; !maps.Equal(ran, want) {
+		t.Errorf("the contestants ran %v jobs, want %v", ran, want)
+	}
+	checkContestants(t, rows[len(rows)-4:], []string{plain, duckdb, polars, fletch})
+}
+
+// tpchBytes gives TPC-H the scale 0.02. At scale 0.01, query 17 would find no rows.
+const tpchBytes = 20e6
+
+func TestTPCH(t *testing.T) { testWorkload(t, tpchWorkload, tpchBytes) }
 
 // At this scale, queries 3, 19 and 65 find no rows.
 func TestTPCDS(t *testing.T) { testWorkload(t, tpcdsWorkload, 10e6) }
@@ -128,21 +149,19 @@ func TestETL(t *testing.T) {
 	}
 }
 
-// Starting Python would take most of the time, so only Fletch's jobs are checked here. TestSmallContests checks the peers.
+// Starting Python would take most of the time, so only Fletch's job is checked here. TestSmallContests checks the peers.
 func TestClickBench(t *testing.T) {
 	c := newConfig(t)
 	db, err := newDatabase(t.Context(), c, clickBenchWorkload, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	contestants := make([]contest.Contestant, len(db.jobs))
-	for i, job := range db.jobs {
-		if contestants[i], err = job.entrant(c, db).prepare(t.Context(), c); err != nil {
-			t.Fatal(err)
-		}
+	own, err := db.entrant(c).prepare(t.Context(), c)
+	if err != nil {
+		t.Fatal(err)
 	}
-	if rows, err := db.ask(t.Context(), c, contestants...); err != nil || len(rows) != 43*len(db.jobs) {
-		t.Fatalf("%d rows; error %v", len(rows), err)
+	if results, err := db.ask(t.Context(), c, own); err != nil || len(results) != 43 {
+		t.Fatalf("%d results; error %v", len(results), err)
 	}
 }
 
@@ -152,26 +171,11 @@ func testWorkload(t *testing.T, w workload, bytes int64) {
 	c := newConfig(t)
 	c.Bytes = bytes
 	rows, err := w.againstPeers(t.Context(), c)
-	peers := len(peers(c, "", ""))
-	if want := (len(w.queries.Numbers()) + 1) * (peers + len(w.jobs)); err != nil || len(rows) != want {
+	if want := (len(w.queries.Numbers()) + 1) * (len(allPeers) + 1); err != nil || len(rows) != want {
 		t.Fatalf("%d rows, want %d; error %v", len(rows), want, err)
 	}
-	for i, mean := range rows[len(rows)-len(w.jobs):] {
-		if job := w.jobs[i]; mean.Contestant != job.name || len(mean.Targets) != len(job.mean)+peers || mean.Targets[0].Value <= 0 {
-			t.Errorf("%+v", mean)
-		}
-	}
-}
-
-// The sweep runs with very few rows, to check that the job knows all operators and shapes, and that memory does not change a result.
-func TestSweep(t *testing.T) {
-	c := newConfig(t)
-	c.Progress = io.Discard
-	rows, err := sweep(t.Context(), c)
-	if want := len(sweepOperators) * (len(sweepShapes(1)) + 2); err != nil || len(rows) != want {
-		t.Fatalf("%d rows, want %d; error %v", len(rows), want, err)
-	}
-	if first, second := rows[0].Targets[0].Value, rows[1].Targets[0].Value; second <= 0 || first < second {
-		t.Errorf("the worst cells have the ratios %v and %v", first, second)
+	mean := rows[len(rows)-1]
+	if mean.Contestant != fletch || len(mean.Targets) != len(w.mean)+len(allPeers) || mean.Targets[0].Value <= 0 {
+		t.Errorf("%+v", mean)
 	}
 }

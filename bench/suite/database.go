@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io/fs"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,14 +13,13 @@ import (
 	"strings"
 
 	"fletch/bench/contest"
-	"fletch/bench/report"
 )
 
 // database is the tables of a workload at one scale.
 type database struct {
 	workload
 	name, dir string
-	noWarmUp  bool // the queries take so long that warming up gains nothing, or other contests have just read the tables
+	noWarmUp  bool // the queries take so long that warming up gains nothing
 }
 
 // newDatabase makes the tables if they are missing. They have the given scale if the word count's text has 1 GB, and at least a hundredth of it.
@@ -47,8 +45,13 @@ func newDatabase(ctx context.Context, c Config, w workload, scale float64) (data
 	return db, os.Rename(staged, db.dir)
 }
 
-// ask runs a contest for each query, and compares all results with DuckDB's. The rows are in the order of queries, then of contestants.
-func (db database) ask(ctx context.Context, c Config, contestants ...contest.Contestant) (rows []report.Row, err error) {
+// entrant returns Fletch's job.
+func (db database) entrant(c Config) entrant {
+	return entrant{name: fletch, module: c.Module, command: db.job, args: inputOutput(db.dir)}
+}
+
+// ask runs a contest for each query, and compares all results with DuckDB's.
+func (db database) ask(ctx context.Context, c Config, contestants ...contest.Contestant) (all results, err error) {
 	if err := build(ctx, c, c.Module, "./cmd/duck"); err != nil {
 		return nil, err
 	}
@@ -58,22 +61,26 @@ func (db database) ask(ctx context.Context, c Config, contestants ...contest.Con
 		flags := []string{"--query", strconv.Itoa(n)}
 		judge, err := db.judge(ctx, c, answer, n)
 		if err != nil {
-			return rows, err
+			return all, err
 		}
-		asked := slices.Clone(contestants)
-		for i, contestant := range contestants {
-			asked[i].Args = func(output string) []string { return append(contestant.Args(output), flags...) }
+		var asked []contest.Contestant
+		for _, contestant := range contestants {
+			args := contestant.Args
+			contestant.Args = func(output string) []string { return append(args(output), flags...) }
+			if !slices.Contains(db.absent[contestant.Name], n) {
+				asked = append(asked, contestant)
+			}
 		}
 		name := strings.TrimSpace(fmt.Sprintf("%s, Q%d %s", db.name, n, db.titles[n]))
-		more, err := runContest(ctx, c, 0, contest.Contest{
+		rows, err := runContest(ctx, c, 0, contest.Contest{
 			Name: name, Rounds: c.Rounds, NoWarmUp: db.noWarmUp, Judge: judge, Contestants: asked,
 		})
 		if err != nil {
-			return rows, err
+			return all, err
 		}
-		rows = append(rows, more...)
+		all = append(all, result{n, rows})
 	}
-	return rows, nil
+	return all, nil
 }
 
 // judge returns a judge that compares results with DuckDB's answer to a query. The summary of an answer in Parquet
@@ -86,7 +93,7 @@ func (db database) judge(ctx context.Context, c Config, answer string, query int
 	if err != nil {
 		return nil, err
 	}
-	kept := filepath.Join(db.dir, fmt.Sprintf("_answer-%d-%08x.csv", query, crc32.ChecksumIEEE([]byte(sql))))
+	kept := filepath.Join(db.dir, fmt.Sprintf("_answer-%08x.csv", crc32.ChecksumIEEE([]byte(sql))))
 	judge := &sameRows{ctx: ctx, config: c, floats: db.floats, want: kept}
 	if _, err := os.Stat(kept); !errors.Is(err, fs.ErrNotExist) {
 		return judge, err
@@ -107,24 +114,4 @@ func (db database) answer(ctx context.Context, c Config, output string, query in
 		return err
 	}
 	return duck(ctx, c, db.queries.Name, db.dir, output, "--query", strconv.Itoa(query))
-}
-
-// means returns a row for each contestant of ask, with the geometric mean of its times and the highest of its memory peaks.
-// The ratio of two such means is the geometric mean of the ratios.
-func (db database) means(rows []report.Row) []report.Row {
-	queries := len(db.queries.Numbers())
-	means := make([]report.Row, len(rows)/queries)
-	for i := range means {
-		means[i] = report.Row{Benchmark: db.name + ", geometric mean", Contestant: rows[i].Contestant, Peer: rows[i].Peer, Seconds: 1}
-		means[i].Rounds = slices.Repeat([]float64{1}, len(rows[i].Rounds))
-	}
-	for i, r := range rows {
-		mean := &means[i%len(means)]
-		mean.Seconds *= math.Pow(r.Seconds, 1/float64(queries))
-		for round, seconds := range r.Rounds {
-			mean.Rounds[round] *= math.Pow(seconds, 1/float64(queries))
-		}
-		mean.PeakMB = max(mean.PeakMB, r.PeakMB)
-	}
-	return means
 }

@@ -9,17 +9,17 @@ import (
 )
 
 var etlWorkload = workload{
-	title:          "ETL",
-	queries:        etl.Set,
-	titles:         etl.Titles,
-	generate:       generateWithPython("make_etl.py"),
-	floats:         []string{"score", "rank"},
-	parquet:        true,
-	absentPeer:     datafusion,
-	otherAlgorithm: []int{etl.Funnel},
-	jobs: []queryJob{
-		{name: fletch, command: "./jobs/etl", mean: map[string]float64{duckdb: 0.8, polars: 1.1}, worst: 1.5},
-	},
+	title:     "ETL",
+	queries:   etl.Set,
+	titles:    etl.Titles,
+	generate:  generateWithPython("make_etl.py"),
+	floats:    []string{"score", "rank"},
+	parquet:   true,
+	job:       "./jobs/etl",
+	opponents: []string{duckdb, polars},
+	mean:      bounds{duckdb: 0.75, polars: 0.95},
+	worst:     bounds{duckdb: 1.5},
+	each:      map[int]bounds{etl.Funnel: {duckdb: 0}}, // the peers use another algorithm
 }
 
 // etlAgainstPeers also shows the sizes of the results, and has a target for the number of files in a small one.
@@ -31,7 +31,7 @@ func etlAgainstPeers(ctx context.Context, c Config) ([]report.Row, error) {
 			continue
 		}
 		rows[i].Notes = append(r.Notes, fmt.Sprintf("wrote %.1f MB", r.OutputMB))
-		if !r.Peer && r.OutputMB < smallMB {
+		if r.Contestant == fletch && r.OutputMB < smallMB {
 			rows[i].Targets = append(r.Targets, report.AtMost("files", float64(r.Files), maxFiles, ""))
 		}
 	}

@@ -19,7 +19,7 @@ import (
 )
 
 // limits has real masters plan, schedule and publish sorts of up to 100 TB. The input is a set of sparse files, and the simulated workers
-// only report what they would have written. One map task's output is then written and fetched for real.
+// only report what they would have written.
 func limits(ctx context.Context, c Config) (rows []report.Row, err error) {
 	turns := make(chan struct{}, 2) // thousands of attempts at once would starve the heartbeats of this process
 	sorting := func(w *fakeworker.Worker) {
@@ -29,9 +29,9 @@ func limits(ctx context.Context, c Config) (rows []report.Row, err error) {
 			return pretendToSort(job, start)
 		}
 	}
-	for _, size := range []struct{ terabytes, partitions int }{{1, 0}, {10, 0}, {100, 0}, {100, 8 * simulatedWorkers}} {
+	for _, size := range []struct{ terabytes, partitions int }{{1, 0}, {100, 0}, {100, 8 * simulatedWorkers}} {
 		row := report.Row{Benchmark: fmt.Sprintf("control plane, sort of %d TB", size.terabytes), Contestant: onCluster}
-		err := simulated(ctx, c, sorting, func(ctx context.Context, l *localCluster, cluster *client.Client, _ func()) error {
+		err := simulated(ctx, c, sorting, func(ctx context.Context, l *localCluster, cluster *client.Client) error {
 			done, err := l.sortSparse(ctx, cluster, size.terabytes, size.partitions)
 			if err != nil {
 				return err
@@ -47,8 +47,7 @@ func limits(ctx context.Context, c Config) (rows []report.Row, err error) {
 		}
 		rows = append(rows, row)
 	}
-	shuffled, err := largeOutput(ctx, c)
-	return append(rows, shuffled...), err
+	return rows, nil
 }
 
 const sparseFileBytes = 10e9

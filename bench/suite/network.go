@@ -59,12 +59,12 @@ func joinsThroughLinks(ctx context.Context, c Config, db database, speed string,
 			l := &link{worker: worker, byteTime: byteTime, plain: i == 0, sent: &sent[i], running: &links}
 			return l.listen(ctx)
 		}
-		if err := d.start(ctx, c, false); err != nil {
+		if err := d.start(ctx, c); err != nil {
 			return nil, err
 		}
 	}
 	builder := localCluster{program: clusters[0].program, dir: clusters[0].dir}
-	plugin, err := builder.benchPlugin(ctx, c, path.Base(tpchWorkload.jobs[0].command))
+	plugin, err := builder.benchPlugin(ctx, c, path.Base(tpchWorkload.job))
 	if err != nil {
 		return nil, err
 	}

@@ -2,46 +2,64 @@ package suite
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"fletch/bench/report"
 )
 
-// peers returns the engines that a user could take instead of Fletch. All do the same work with the same flags.
+// allPeers are the engines that take part in most contests.
+var allPeers = []string{duckdb, polars, datafusion}
+
+// isPeer reports whether a contestant is an engine that a user could take instead of Fletch.
+func isPeer(name string) bool { return name == spark || slices.Contains(allPeers, name) }
+
+// opponents returns the named programs, which all do the same work with the same flags.
 //
 // Starting DuckDB or Python takes longer than many queries, so each peer reports the time from when it is ready for a
-// query until the result is on the disk. Fletch starts in a few milliseconds, and is timed as a whole process.
-func peers(c Config, work, input string, flags ...string) []entrant {
-	args := inputOutput(input, append(flags, "--work", work)...)
-	with := func(engine string) func(output string) []string {
-		return func(output string) []string { return append(args(output), "--engine", engine) }
+// query until the result is on the disk. Go programs start in a few milliseconds, and are timed as whole processes.
+func opponents(c Config, names []string, work, input string, flags ...string) (all []entrant) {
+	for _, name := range names {
+		switch name {
+		case plain:
+			all = append(all, entrant{name: plain, module: c.Module, command: "./cmd/plain", args: inputOutput(input)})
+		case duckdb:
+			args := inputOutput(input, slices.Concat(flags, []string{"--work", work})...)
+			all = append(all, entrant{name: duckdb, module: c.Module, command: "./cmd/duck", args: args, reportsTime: true})
+		default:
+			all = append(all, inPython(c, name, work, input, flags...))
+		}
 	}
-	return []entrant{
-		{name: duckdb, module: c.Module, command: "./cmd/duck", args: args, reportsTime: true},
-		{name: polars, module: c.Module, command: "./python/run.py", args: with(polars), reportsTime: true},
-		{name: datafusion, module: c.Module, command: "./python/run.py", args: with(datafusion), reportsTime: true},
+	return all
+}
+
+// inPython returns a peer that python/run.py runs.
+func inPython(c Config, engine, work, input string, flags ...string) entrant {
+	args := inputOutput(input, slices.Concat(flags, []string{"--work", work, "--engine", engine})...)
+	return entrant{name: engine, module: c.Module, command: "./python/run.py", args: args, reportsTime: true}
+}
+
+// bounds has targets for Fletch's time divided by that of other contestants, by their names.
+type bounds map[string]float64
+
+// compare adds the last row's time divided by that of each other row: as a target if it has a bound, else as a note.
+func compare(rows []report.Row, b bounds) {
+	own := &rows[len(rows)-1]
+	for _, other := range rows[:len(rows)-1] {
+		name := other.Contestant
+		ratio := 1 / own.Speed[name]
+		if b[name] > 0 {
+			own.Targets = append(own.Targets, report.AtMost("time of "+name, ratio, b[name], "times"))
+		} else {
+			own.Notes = append(own.Notes, fmt.Sprintf("%.2f times the time of %s", ratio, name))
+		}
 	}
 }
 
-// isPeer reports whether a contestant is a program that a user could take instead of Fletch.
-func isPeer(name string) bool {
-	return slices.Contains([]string{duckdb, polars, datafusion, spark, daft, datatrove, pyIceberg, deltaRS, gnuSort}, name)
-}
-
-// peerTargets returns the targets that the last row is as fast as the fastest of the others, and that it needs as
-// little memory as the one that needs the least.
-func peerTargets(rows []report.Row) []report.Target {
-	own, others := rows[len(rows)-1], rows[:len(rows)-1]
-	fastest := fastestOf(others)
-	return []report.Target{report.AtMost("time of "+fastest.Contestant, own.Seconds/fastest.Seconds, 1, "times"), memoryTarget(own, others)}
-}
-
-// memoryTarget returns the target that a row needs no more memory than any of the others.
-func memoryTarget(own report.Row, others []report.Row) report.Target {
-	least := slices.MinFunc(others, func(a, b report.Row) int { return cmp.Compare(a.PeakMB, b.PeakMB) })
-	return report.AtMost("peak of "+least.Contestant, own.PeakMB/least.PeakMB, 1, "times")
-}
-
-func fastestOf(rows []report.Row) report.Row {
-	return slices.MinFunc(rows, func(a, b report.Row) int { return cmp.Compare(a.Seconds, b.Seconds) })
+// compareMemory adds the target that the last row needs no more memory than any peer.
+func compareMemory(rows []report.Row) {
+	own := &rows[len(rows)-1]
+	peers := slices.DeleteFunc(slices.Clone(rows), func(r report.Row) bool { return !r.Peer })
+	least := slices.MinFunc(peers, func(a, b report.Row) int { return cmp.Compare(a.PeakMB, b.PeakMB) })
+	own.Targets = append(own.Targets, report.AtMost("peak of "+least.Contestant, own.PeakMB/least.PeakMB, 1, "times"))
 }

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -20,15 +21,15 @@ type entrant struct {
 	name    string
 	module  string // directory
 	command string // package in the module, or Python program
+	tags    string // for the build
 	args    func(output string) []string
 	env     []string
 
 	reportsTime bool // see contest.Contestant
 }
 
-// compete builds the programs of the entrants and lets them do the same work. bytes is the size of the input.
-func compete(ctx context.Context, c Config, name string, bytes int64, judge contest.Judge, entrants ...entrant) ([]report.Row, error) {
-	var contestants []contest.Contestant
+// prepareAll prepares the entrants. The last is Fletch, and the base comes before it if c has one.
+func prepareAll(ctx context.Context, c Config, entrants ...entrant) (contestants []contest.Contestant, err error) {
 	for _, e := range entrants {
 		contestant, err := e.prepare(ctx, c)
 		if err != nil {
@@ -36,15 +37,23 @@ func compete(ctx context.Context, c Config, name string, bytes int64, judge cont
 		}
 		contestants = append(contestants, contestant)
 	}
-	return run(ctx, c, name, bytes, judge, contestants...)
+	if c.Base == "" {
+		return contestants, nil
+	}
+	last := len(entrants) - 1
+	earlier, err := entrants[last].prepareBase(ctx, c)
+	return slices.Insert(contestants, last, earlier), err
 }
+
+// program returns the file name of a Go program.
+func (e entrant) program() string { return path.Base(e.command) + e.tags }
 
 // prepare builds the program, or installs what a Python program needs.
 func (e entrant) prepare(ctx context.Context, c Config) (contest.Contestant, error) {
-	contestant := contest.Contestant{Name: e.name, Program: c.bin(path.Base(e.command)), Args: e.args, Env: e.env}
+	contestant := contest.Contestant{Name: e.name, Program: c.bin(e.program()), Args: e.args, Env: e.env}
 	contestant.ReportsTime = e.reportsTime
 	if path.Ext(e.command) != ".py" {
-		return contestant, build(ctx, c, e.module, e.command)
+		return contestant, buildAs(ctx, contestant.Program, e.module, e.command, "-tags="+e.tags)
 	}
 	interpreter, err := installPython(ctx, e.module)
 	contestant.Program = interpreter
@@ -105,6 +114,11 @@ func rowsOf(name string, bytes int64, scores []contest.Score) []report.Row {
 	return rows
 }
 
+// inputOutput returns the flags that most programs have, followed by others.
+func inputOutput(input string, flags ...string) func(output string) []string {
+	return func(output string) []string { return append([]string{"--input", input, "--output", output}, flags...) }
+}
+
 // input returns a file that the command data makes. A separate process makes it, because the memory of this process
 // would count in the measurements.
 func input(ctx context.Context, c Config, kind string, flags ...string) (file string, err error) {
@@ -124,12 +138,25 @@ func number(n int64) string { return strconv.FormatInt(n, 10) }
 
 // build builds a command in the directory for the contestants' programs.
 func build(ctx context.Context, c Config, dir, pkg string) error {
-	program, err := filepath.Abs(c.bin(path.Base(pkg)))
+	return buildAs(ctx, c.bin(path.Base(pkg)), dir, pkg)
+}
+
+// buildAs builds a command of the module in dir.
+func buildAs(ctx context.Context, program, dir, pkg string, flags ...string) error {
+	program, err := filepath.Abs(program)
 	if err != nil {
 		return err
 	}
-	_, err = goRun(ctx, dir, "build", "-o", program, pkg)
+	_, err = goRun(ctx, dir, slices.Concat([]string{"build", "-o", program}, flags, []string{pkg})...)
 	return err
+}
+
+// runCommand runs a command. Its error contains the command's output.
+func runCommand(cmd *exec.Cmd) error {
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("%s: %w\n%s", cmd, err, out)
+	}
+	return nil
 }
 
 // goRun runs the go command in a directory and returns its output.

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"fletch/internal/base/coord/backoff"
 	"fletch/test/loopback"
 )
 
@@ -78,7 +79,7 @@ func (s *s3Server) waitReady(ctx context.Context) error {
 		if err == nil {
 			return response.Body.Close()
 		}
-		if wait(ctx, 20*time.Millisecond); ctx.Err() != nil {
+		if backoff.Sleep(ctx, 20*time.Millisecond) != nil {
 			return fmt.Errorf("versitygw does not answer: %w", err)
 		}
 	}
@@ -93,16 +94,13 @@ func (s *s3Server) stop() error {
 	return os.RemoveAll(s.root)
 }
 
-// upload puts a file into the bucket through the server's protocol. See bench/cmd/upload.
-func (s *s3Server) upload(ctx context.Context, c Config, file, key string, pieces ...string) error {
+// upload puts the files of a directory into the bucket through the server's protocol. See bench/cmd/upload.
+func (s *s3Server) upload(ctx context.Context, c Config, dir, prefix string) error {
 	if err := build(ctx, c, c.Module, "./cmd/upload"); err != nil {
 		return err
 	}
-	cmd := exec.CommandContext(ctx, c.bin("upload"), append([]string{file, bucket, key}, pieces...)...)
+	cmd := exec.CommandContext(ctx, c.bin("upload"), dir, bucket, prefix)
 	cmd.Env = append(os.Environ(), s.env...)
-	fmt.Fprintf(c.Progress, "upload %s %s\n", filepath.Base(file), strings.Join(pieces, " "))
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("%s: %w\n%s", cmd, err, out)
-	}
-	return nil
+	fmt.Fprintf(c.Progress, "upload %s\n", filepath.Base(dir))
+	return runCommand(cmd)
 }

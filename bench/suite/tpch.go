@@ -2,7 +2,6 @@ package suite
 
 import (
 	"context"
-	"fmt"
 	"os/exec"
 	"path/filepath"
 
@@ -11,10 +10,11 @@ import (
 
 var tpchWorkload = workload{
 	title: "TPC-H", queries: tpch.Set, generate: generateTPCH,
-	floats: []string{"avg_qty", "avg_price", "avg_disc", "mkt_share", "promo_revenue", "avg_yearly"},
-	jobs: []queryJob{
-		{name: fletch, command: "./jobs/tpch", mean: map[string]float64{duckdb: 1, polars: 1.15}, worst: 2},
-	},
+	floats:    []string{"avg_qty", "avg_price", "avg_disc", "mkt_share", "promo_revenue", "avg_yearly"},
+	job:       "./jobs/tpch",
+	opponents: allPeers,
+	mean:      bounds{duckdb: 1, polars: 1.15},
+	worst:     bounds{duckdb: 2},
 }
 
 // generateTPCH makes the tables with tpchgen-cli.
@@ -24,8 +24,5 @@ func generateTPCH(ctx context.Context, c Config, scale, dir string) error {
 		return err
 	}
 	cmd := exec.CommandContext(ctx, filepath.Join(filepath.Dir(interpreter), "tpchgen-cli"), "parquet", "--scale-factor", scale, "--output-dir", dir)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("%s: %w\n%s", cmd, err, out)
-	}
-	return nil
+	return runCommand(cmd)
 }

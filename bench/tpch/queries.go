@@ -1,5 +1,5 @@
-// Package tpch has the 22 queries of TPC-H in SQL, with the parameters that its specification gives for validation. DuckDB, Polars,
-// DataFusion and Spark run them unchanged. Query 11 also orders by its key, so that every answer has only one correct order.
+// Package tpch has the 22 queries of TPC-H in SQL, with the parameters that its specification gives for validation. DuckDB, Polars
+// and DataFusion run them unchanged. Query 11 also orders by its key, so that every answer has only one correct order.
 package tpch
 
 import (

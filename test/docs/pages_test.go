@@ -98,7 +98,7 @@ func TestRunsAreShort(t *testing.T) {
 }
 
 func TestBenchmarksAreShort(t *testing.T) {
-	const page, limit = "docs/benchmarks.md", 3_500
+	const page, limit = "docs/benchmarks.md", 2_000
 	if words := countWords(t, page); words > limit {
 		t.Errorf("%s has %d words, more than %d: leave details to the output of make bench", page, words, limit)
 	}

@@ -65,7 +65,7 @@ var bans = []ban{
 	{optional, "* -engine/agg/sketch " + jobs, "fletch/engine/agg/sketch github.com/axiomhq github.com/DataDog"},
 	{optional, "* -connector/postgres " + jobs, "fletch/connector/postgres github.com/jackc"},
 	{optional, "* -format/protoio " + jobs, "fletch/format/protoio fletch/engine/protobuf"},
-	{optional, "* -format/iceberg -bench", "github.com/twmb/avro"},
+	{optional, "* -format/iceberg", "github.com/twmb/avro"},
 	{optional, "* " + tableUsers, "fletch/format/iceberg fletch/format/delta fletch/format/internal/table github.com/RoaringBitmap"},
 }
 
@@ -95,7 +95,7 @@ const (
 		-fletch/internal/base/coord/outcome -fletch/internal/base/coord/ratelimit -fletch/internal/base/diag/outage -fletch/internal/base/diag/tally
 		-fletch/internal/base/diag/vote`
 
-	planners = `-internal/base/plan -internal/driver/control/planlog -internal/driver/commit/steps -local -worker/attempt -bench`
+	planners = `-internal/base/plan -internal/driver/control/planlog -internal/driver/commit/steps -local -worker/attempt`
 
 	tableUsers = jobs + ` -format/iceberg -format/delta -format/internal/table -format/internal/tablesink
 		-cmd/fletch/internal/inspect -test/tables -test/runsim`

@@ -33,13 +33,12 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	flags := flag.NewFlagSet("bench", flag.ContinueOnError)
 	flags.SetOutput(stderr)
 	size := flags.String("size", "1GB", "size of the text for the word count; the other inputs grow and shrink with it")
-	memory := flags.String("memory", "256MiB", "memory of the contestants in benchmarks with little memory")
+	base := flags.String("base", "", "a commit of Fletch to compare with")
 	words := flags.Int("words", 1e6, "distinct words in the inputs")
-	rounds := flags.Int("rounds", 3, "measured rounds of each contest, after one to warm up")
+	rounds := flags.Int("rounds", 2, "measured rounds of each contest, after one to warm up")
 	timeout := flags.Duration("timeout", 10*time.Minute, "time limit for one run of one contestant")
-	names := flags.String("run", strings.Join(suite.Default, ","), "benchmarks to run:\n"+suite.List())
+	names := flags.String("run", suite.Headline, "benchmarks to run:\n"+suite.List())
 	asJSON := flags.Bool("json", false, "print JSON instead of the table")
-	asMarkdown := flags.Bool("markdown", false, "print the times, memory peaks and ratios to the peers in Markdown instead of the table")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -47,33 +46,26 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
-	memoryBytes, err := units.ParseSize(*memory)
-	if err != nil {
-		return err
-	}
 	if bytes < 1 || *rounds < 1 || *words < 1 || flags.NArg() > 0 {
 		return fmt.Errorf("--size, --rounds and --words must be positive, and there must be no arguments except flags")
 	}
 	rows, err := suite.Run(ctx, suite.Config{
-		Module:      ".",
-		Repository:  "..",
-		Work:        ".",
-		Bytes:       bytes,
-		Words:       *words,
-		MemoryBytes: memoryBytes,
-		Rounds:      *rounds,
-		Timeout:     *timeout,
-		Progress:    stderr,
+		Module:     ".",
+		Repository: "..",
+		Work:       ".",
+		Bytes:      bytes,
+		Words:      *words,
+		Base:       *base,
+		Rounds:     *rounds,
+		Timeout:    *timeout,
+		Progress:   stderr,
 	}, strings.Split(*names, ","))
 	if len(rows) == 0 {
 		return err
 	}
 	write := report.WriteText
-	switch {
-	case *asJSON:
+	if *asJSON {
 		write = report.WriteJSON
-	case *asMarkdown:
-		write = report.WriteMarkdown
 	}
 	return errors.Join(write(stdout, rows), err)
 }

@@ -2,10 +2,8 @@
 //
 //	data text       text whose words follow Zipf's law
 //	data lines      lines of 100 bytes to sort
-//	data groupby    db-benchmark's table for grouping
-//	data x          db-benchmark's large table for joining
-//	data small      the three tables to join it with; also medium and big
-//	data orders     the JSON of a Go service
+//	data x          db-benchmark's first table for joining
+//	data big        the table to join it with
 //	data hits       page views like those of ClickBench
 package main
 
@@ -19,7 +17,6 @@ import (
 	"fletch/bench/chunks"
 	"fletch/bench/clickbench"
 	"fletch/bench/dbbench"
-	"fletch/bench/orders"
 	"fletch/bench/tera"
 	"fletch/bench/zipf"
 )
@@ -27,7 +24,7 @@ import (
 func main() {
 	log.SetFlags(0)
 	if len(os.Args) < 2 {
-		log.Fatal("data: the kind is missing: text, lines, groupby, x, small, medium, big, orders or hits")
+		log.Fatal("data: the kind is missing: text, lines, x, big or hits")
 	}
 	path, err := makeFile(os.Args[1], os.Args[2:])
 	if errors.Is(err, flag.ErrHelp) {
@@ -70,26 +67,20 @@ func describe(kind string, flags *flag.FlagSet, seed *uint64) (func() (chunks.Fi
 	case "lines":
 		lines := flags.Int64("lines", 20e6, "number of lines")
 		return func() (chunks.File, error) { return tera.File(tera.Config{Lines: *lines, Seed: *seed}) }, nil
-	case "groupby":
-		rows := flags.Int64("rows", 10e6, "number of rows")
-		groups := flags.Int64("groups", 100, "number of groups of id1, id2, id4 and id5")
-		return func() (chunks.File, error) {
-			return dbbench.GroupBy{Rows: *rows, Groups: *groups, Seed: *seed}.File()
-		}, nil
-	case "orders":
-		rows := flags.Int64("rows", 1e6, "number of orders")
-		return func() (chunks.File, error) { return orders.File(*rows, *seed), nil }, nil
 	case "hits":
 		rows := flags.Int64("rows", clickbench.Rows, "number of page views")
 		return func() (chunks.File, error) { return clickbench.File(*rows, *seed), nil }, nil
-	case "x", "small", "medium", "big":
-		rows := flags.Int64("rows", 10e6, "number of rows of the large table")
-		medium := flags.Int64("medium", 10e3, "number of rows of the medium table")
+	case "x", "big":
+		rows := flags.Int64("rows", 10e6, "number of rows")
+		medium := flags.Int64("medium", 10e3, "number of distinct values of id2")
 		return func() (chunks.File, error) {
 			j := dbbench.Join{Rows: *rows, MediumRows: *medium, Seed: *seed}
-			return map[string]func() (chunks.File, error){"x": j.X, "small": j.Small, "medium": j.Medium, "big": j.Big}[kind]()
+			if kind == "x" {
+				return j.X()
+			}
+			return j.Big()
 		}, nil
 	default:
-		return nil, fmt.Errorf("data: there is no kind %q: choose text, lines, groupby, x, small, medium, big, orders or hits", kind)
+		return nil, fmt.Errorf("data: there is no kind %q: choose text, lines, x, big or hits", kind)
 	}
 }

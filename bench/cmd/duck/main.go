@@ -1,13 +1,10 @@
 // Command duck does the work of a benchmark with DuckDB:
 //
 //	duck --work wordcount --input FILE --output DIR
-//	duck --work groupby --question N --input FILE --output DIR
-//	duck --work join --question N --input FILE --with FILE --output DIR
+//	duck --work join --input FILE --with FILE --output DIR
 //	duck --work tpch --query N --input DIR --output FILE
-//	duck --work etl --query N --input DIR --output DIR
+//	duck --work etl|gocode --query N --input DIR --output DIR
 //	duck --work sort --input FILE --output FILE
-//	duck --work sums --rows N --keys N --output DIR
-//	duck --work columns --input FILE --output DIR
 //	duck --work convert --input FILE --output FILE
 //	duck --work hits --input FILE --output FILE
 //	duck --work summary --floats NAMES --input DIR --output FILE
@@ -24,6 +21,8 @@ import (
 	"fletch/bench/analyses"
 	"fletch/bench/clickbench"
 	"fletch/bench/duck"
+	"fletch/bench/etl"
+	"fletch/bench/gocode"
 	"fletch/bench/joins"
 	"fletch/bench/queries"
 	"fletch/bench/tpcds"
@@ -34,19 +33,18 @@ import (
 var sets = map[string]queries.Set{
 	analyses.Set.Name:   analyses.Set,
 	clickbench.Set.Name: clickbench.Set,
+	etl.Set.Name:        etl.Set,
+	gocode.Set.Name:     gocode.Set,
 	joins.Set.Name:      joins.Set,
 	tpcds.Set.Name:      tpcds.Set,
 	tpch.Set.Name:       tpch.Set,
 }
 
 func main() {
-	work := flag.String("work", "wordcount", "benchmark to run: wordcount, groupby, join, sort, sums, columns, etl or a set of queries, such as tpch; or convert, hits or summary")
+	work := flag.String("work", "wordcount", "benchmark to run: wordcount, join, sort or a set of queries, such as tpch")
 	input := flag.String("input", "", "file to read")
 	with := flag.String("with", "", "file to join the input with")
-	question := flag.Int("question", 1, "number of the group-by or join question")
 	number := flag.Int("query", 1, "number of the query in its set")
-	rows := flag.Int64("rows", 1e8, "number of rows to sum up")
-	keys := flag.Int64("keys", 2e7, "number of distinct keys")
 	floats := flag.String("floats", "", "columns that a summary adds up instead of hashing them, separated by commas")
 	c := duck.Config{Timing: os.Stdout}
 	flag.StringVar(&c.Output, "output", "", "directory for the result")
@@ -59,16 +57,10 @@ func main() {
 	switch *work {
 	case "wordcount":
 		query = duck.Count(*input)
-	case "groupby":
-		query, err = duck.GroupBy(*question, *input)
 	case "join":
-		query, err = duck.Join(*question, *input, *with)
+		query = duck.Join(*input, *with)
 	case "sort":
 		query, write = duck.Sort(*input), duck.CopyLines
-	case "sums":
-		query = duck.Sums(*rows, *keys)
-	case "columns":
-		query, write = *input, duck.Columns
 	case "convert":
 		query, write = *input, duck.Convert
 	case "hits":
@@ -78,9 +70,11 @@ func main() {
 		write = func(ctx context.Context, dir string, c duck.Config) error {
 			return duck.Summary(ctx, dir, strings.Split(*floats, ","), c)
 		}
-	case "etl":
+	case etl.Set.Name, gocode.Set.Name:
 		query = *input
-		write = func(ctx context.Context, dir string, c duck.Config) error { return duck.ETL(ctx, *number, dir, c) }
+		write = func(ctx context.Context, dir string, c duck.Config) error {
+			return duck.Job(ctx, sets[*work], *number, dir, c)
+		}
 	default:
 		set, ok := sets[*work]
 		if !ok {

@@ -1,16 +1,14 @@
 package main
 
 import (
-	"fletch/bench/joins"
 	"fletch/engine"
 	"fletch/format/parquetio"
 )
 
 // database is a directory with a Parquet file for each table.
 type database struct {
-	job   *engine.Job
-	dir   string
-	order uint64 // see joins.Reorder
+	job *engine.Job
+	dir string
 }
 
 var where = parquetio.Where
@@ -24,10 +22,4 @@ func read[T any](db database, table string, options ...parquetio.Option) engine.
 func (db database) lookUp(table string, names ...any) engine.Dataset[key] {
 	engine.Helper()
 	return read[key](db, table, where("name", "=", names...))
-}
-
-// joinAll is engine.JoinAll, with the inputs in the order that the job's flag selects.
-func joinAll[T any](db database, inputs func(*T) []engine.Input) engine.Dataset[T] {
-	engine.Helper()
-	return engine.JoinAll(func(row *T) []engine.Input { return joins.Reorder(inputs(row), db.order) })
 }

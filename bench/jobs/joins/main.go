@@ -1,8 +1,5 @@
-// Command joins answers the queries of package joins in two ways.
-//
-// The files natural_*.go use JoinAll, with the inputs in the order of the SQL. They are written as the guide suggests, and are not
-// to be tuned. The files by_hand_*.go use JoinOn and SemiJoinOn, in the best order that we found. The benchmark compares the
-// lines of these files, so other files hold only what both ways use.
+// Command joins answers the queries of package joins with JoinAll, whose inputs are in the order of the SQL. They are
+// written as the guide suggests, and are not to be tuned.
 package main
 
 import (
@@ -18,21 +15,21 @@ import (
 type query func(db database, output string)
 
 // queries are in the order of their numbers.
-var queries = []struct{ natural, byHand query }{
-	{toCSV(rareKeywords), toCSV(rareKeywordsByHand)},
-	{toCSV(releases), toCSV(releasesByHand)},
-	{toCSV(horrorWriters), toCSV(horrorWritersByHand)},
-	{toCSV(creditsByCountry), toCSV(creditsByCountryByHand)},
-	{toCSV(betterSuccessors), toCSV(betterSuccessorsByHand)},
-	{toCSV(awardedCrews), toCSV(awardedCrewsByHand)},
-	{toCSV(allCredits), toCSV(allCreditsByHand)},
-	{toCSV(colleagues), toCSV(colleaguesByHand)},
-	{toCSV(busyForums), toCSV(busyForumsByHand)},
-	{toCSV(likedAuthors), toCSV(likedAuthorsByHand)},
-	{toCSV(relatedTags), toCSV(relatedTagsByHand)},
-	{toCSV(friendsTags), toCSV(friendsTagsByHand)},
-	{toCSV(repliesToFriends), toCSV(repliesToFriendsByHand)},
-	{toCSV(triangles), toCSV(trianglesByHand)},
+var queries = []query{
+	toCSV(rareKeywords),
+	toCSV(releases),
+	toCSV(horrorWriters),
+	toCSV(creditsByCountry),
+	toCSV(betterSuccessors),
+	toCSV(awardedCrews),
+	toCSV(allCredits),
+	toCSV(colleagues),
+	toCSV(busyForums),
+	toCSV(likedAuthors),
+	toCSV(relatedTags),
+	toCSV(friendsTags),
+	toCSV(repliesToFriends),
+	toCSV(triangles),
 }
 
 func main() { local.Main(Job) }
@@ -43,20 +40,14 @@ func Job(args []string) (*engine.Job, error) {
 	number := flags.Int("query", 1, "number of the query")
 	input := flags.String("input", "", "directory of the tables")
 	output := flags.String("output", "", "directory for the answer")
-	byHand := flags.Bool("by-hand", false, "join two datasets at a time, in the best known order")
-	order := flags.Uint64("order", 0, "seed for a random order of JoinAll's inputs; 0 for the order of the SQL")
 	if err := flags.Parse(args); err != nil {
 		return nil, err
 	}
 	if *number < 1 || *number > len(queries) {
 		return nil, fmt.Errorf("there is no query %d: choose from 1 to %d", *number, len(queries))
 	}
-	declare := queries[*number-1].natural
-	if *byHand {
-		declare = queries[*number-1].byHand
-	}
 	job := engine.NewJob("joins")
-	declare(database{job, *input, *order}, *output)
+	queries[*number-1](database{job, *input}, *output)
 	return job, nil
 }
 

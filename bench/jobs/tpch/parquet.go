@@ -1,5 +1,3 @@
-//go:build !iceberg && !delta
-
 package main
 
 import (

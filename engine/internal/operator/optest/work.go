@@ -12,7 +12,7 @@ import (
 	"fletch/internal/base/data/batch"
 )
 
-// CheckWork counts the work of operators that hold data, for the shapes of input that make bench RUN=sweep times. An operator whose work
+// CheckWork counts the work of operators that hold data, for several shapes of input. An operator whose work
 // for each row depends on the shape, the memory or the number of rows has a cliff.
 func CheckWork(t *testing.T, operators map[string]WorkOperator) {
 	CollectRarely(t)

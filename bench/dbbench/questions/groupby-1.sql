@@ -1,1 +1,0 @@
-select id1 as key, sum(v1) as value from x group by id1

@@ -1,1 +1,0 @@
-select x.id1, x.id2, x.id3, x.id4, x.id5, x.id6, x.v1, y.id4 as y_id4, y.v2 from y join x on y.id1 = x.id1

@@ -1,9 +1,0 @@
--- Without the casts, the product needs more than the 38 digits that Daft allows.
-select l_returnflag, l_linestatus, sum(l_quantity) as sum_qty, sum(l_extendedprice) as sum_base_price,
-  sum(l_extendedprice * cast(1 - l_discount as decimal(3, 2))) as sum_disc_price,
-  sum(l_extendedprice * cast(1 - l_discount as decimal(3, 2)) * cast(1 + l_tax as decimal(3, 2))) as sum_charge,
-  avg(l_quantity) as avg_qty, avg(l_extendedprice) as avg_price, avg(l_discount) as avg_disc, count(*) as count_order
-from lineitem
-where l_shipdate <= date '1998-09-02'
-group by l_returnflag, l_linestatus
-order by l_returnflag, l_linestatus
