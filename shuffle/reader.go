@@ -25,6 +25,8 @@ type Reader struct {
 	rows      int64        // decoded of the current block
 	decoder   decoder
 	err       error // sticky
+	pause     int   // see PauseAt; zero if it reads to the end
+	isPaused  bool
 }
 
 // position is a block in the order in which blocks are read.
@@ -73,11 +75,25 @@ func (r *Reader) Next() (arrow.Record, error) {
 		if rec := r.decoder.take(); rec != nil {
 			return rec, nil
 		}
+		if r.isPaused = r.reachesPause() && !r.done(); r.isPaused {
+			return nil, io.EOF
+		}
 		r.err = io.EOF
 	}
 	r.end()
 	return nil, r.err
 }
+
+// PauseAt makes Next return io.EOF before a later partition, until the next call. So one Reader serves several runs
+// of partitions, whose blocks it requests together and reads ahead.
+func (r *Reader) PauseAt(partition int) { r.pause, r.isPaused = partition, false }
+
+// IsPausedAt reports whether the Reader has returned all records before a partition, and can go on from there.
+func (r *Reader) IsPausedAt(partition int) bool {
+	return r.isPaused && r.err == nil && r.partition == partition
+}
+
+func (r *Reader) reachesPause() bool { return r.pause > 0 && r.partition >= r.pause }
 
 // Bytes returns the memory that a Reader needs between its first record and its end, besides prefetches and frames larger than a portion.
 func (r *Reader) Bytes() int64 {
@@ -104,7 +120,7 @@ func (r *Reader) fill() error {
 		case p.last:
 			r.portion, r.rows = portion{}, 0
 			r.advance(len(r.producers))
-		case r.done() || len(r.producers) == 0:
+		case r.done() || r.reachesPause() || len(r.producers) == 0:
 			return nil
 		default:
 			r.portion, err = r.fetch()

@@ -1,6 +1,7 @@
 package shuffle
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -102,6 +103,32 @@ func TestSmallBlocksAreReadTogether(t *testing.T) {
 	}
 	if reads.Load() != attempts || len(fetch.queries) != 1 {
 		t.Errorf("%d reads and %d requests, want %d and 1", reads.Load(), len(fetch.queries), attempts)
+	}
+}
+
+// A Reader that pauses after each partition returns them one by one, and makes no more requests than one that does not.
+func TestPauses(t *testing.T) {
+	f := newRemoteFixture(t)
+	if err := f.read(); !errors.Is(err, errWhole) {
+		t.Fatal(err)
+	}
+	requests := len(f.fake.queries)
+	if err := f.sched.run(func(c *coro.Coroutine) error {
+		r := f.reader.NewReader(c, f.producers, 1, pairs, 0, remotePartitions)
+		defer r.Close()
+		for p := range remotePartitions {
+			r.PauseAt(p + 1)
+			got, err := drain(r)
+			if err != nil || !slices.Equal(got, slices.Repeat(of(f.rows, p), len(f.producers))) {
+				return fmt.Errorf("partition %d has %v: %w", p, got, err)
+			}
+			if goesOn := p+1 < remotePartitions; r.IsPausedAt(p+1) != goesOn || r.IsPausedAt(p) {
+				t.Errorf("after partition %d, it is not paused exactly there", p)
+			}
+		}
+		return nil
+	}); err != nil || len(f.fake.queries) != 2*requests {
+		t.Errorf("%d requests, want %d: %v", len(f.fake.queries)-requests, requests, err)
 	}
 }
 

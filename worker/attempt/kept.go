@@ -3,7 +3,6 @@ package attempt
 import (
 	"slices"
 
-	"fletch/engine/exec"
 	"fletch/internal/base/plan"
 	"fletch/shuffle"
 )
@@ -54,15 +53,6 @@ func (j *Job) leaveLoop(kept *sharedState) {
 	j.shared.Lock()
 	defer j.shared.Unlock()
 	kept.leave()
-}
-
-// readRoot is read for an input of the stage's root. The process keeps the batches if each round reads them.
-func (r *run) readRoot(exchange int, producers []shuffle.Producer, span plan.Run) *blockSource {
-	src := r.read(r.coroutine, exchange, producers, span.Lo, span.Hi)
-	if r.job.isConstant(exchange, r.stage.Loop) {
-		src.replay = exec.NewReplay(r.task, exchange, span.Lo, span.Hi)
-	}
-	return src
 }
 
 // isConstant reports whether all rounds of a loop read the same blocks of an exchange. It is false outside loops.

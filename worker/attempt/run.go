@@ -30,13 +30,14 @@ type run struct {
 	stage   *plan.Stage
 	orders  *plan.Orders // not nil
 	task    *exec.Task
-	current plan.Run          // the partitions that it reads now
-	last    bool              // no others follow
-	ports   map[int]exec.Port // for the exchanges that the stage writes
-	spill   *spill.File       // nil until there is a share
-	blocks  *shuffle.Writer   // nil if the stage writes no blocks
-	parts   []sinkPart        // all that were created
-	routers []router          // among the ports
+	current plan.Run                // the partitions that it reads now
+	last    bool                    // no others follow
+	ports   map[int]exec.Port       // for the exchanges that the stage writes
+	readers map[int]*shuffle.Reader // by input of the root: that of the latest run of partitions
+	spill   *spill.File             // nil until there is a share
+	blocks  *shuffle.Writer         // nil if the stage writes no blocks
+	parts   []sinkPart              // all that were created
+	routers []router                // among the ports
 
 	waited       time.Duration // for memory and a core, before it began
 	pausedInWait time.Duration // the part of the coroutine's pauses that waited includes
@@ -195,6 +196,8 @@ func (r *run) mapSplit() error {
 func (r *run) reducePartitions() error {
 	t := &r.spec.Task
 	exchanges, ranges := plan.InputsOf(&r.job.Program[r.stage.Root].Node), plan.Runs(t)
+	r.readers = map[int]*shuffle.Reader{}
+	defer r.closeRootReaders()
 	if len(ranges) > 1 && r.spansRuns() {
 		return r.runStage(t.Lo, func() (srcs []exec.Source, _ error) {
 			for _, exchange := range exchanges {
@@ -224,8 +227,7 @@ func (r *run) openPartitions(exchanges []int, span plan.Run) (srcs []exec.Source
 		if err != nil {
 			return nil, err
 		}
-		r.task.Share.Must(shuffle.ReadBytes)
-		return []exec.Source{&blockSource{Reader: pieces, share: r.task.Share, partition: span.Lo}}, nil
+		return []exec.Source{r.newBlockSource(pieces, span.Lo)}, nil
 	}
 	for i, exchange := range exchanges {
 		producers := plan.Striped(&r.spec.Task, i, r.spec.Producers[exchange])
@@ -239,15 +241,13 @@ func (r *run) spansRuns() bool {
 	return r.task.MaxFailed == 0 && r.task.Search == nil && !r.orders.Stored && r.job.Program.SpansRuns(r.stage)
 }
 
-// read opens the partitions lo to hi-1 that some producers have written to an exchange.
-func (r *run) read(c *coro.Coroutine, exchange int, producers []shuffle.Producer, lo, hi int) *blockSource {
+// newReader opens the partitions lo to hi-1 that some producers have written to an exchange.
+func (r *run) newReader(c *coro.Coroutine, exchange int, producers []shuffle.Producer, lo, hi int) *shuffle.Reader {
 	op, written := r.job.Program[exchange], exchange
 	if op.Loop != nil && r.orders.Round > 0 {
 		written = op.Loop.Next
 	}
-	reader := r.job.Shuffle.NewReader(c, producers, written, op.Moved, lo, hi)
-	r.task.Share.Must(shuffle.ReadBytes)
-	return &blockSource{Reader: reader, share: r.task.Share, partition: lo}
+	return r.job.Shuffle.NewReader(c, producers, written, op.Moved, lo, hi)
 }
 
 // sideInputFor returns how a coroutine opens some partitions of an exchange that every task of the stage reads in full.
@@ -256,7 +256,7 @@ func (r *run) sideInputFor(c *coro.Coroutine) func(exchange, lo, hi int) (exec.S
 		if !slices.Contains(r.stage.Sides, exchange) {
 			return nil, fmt.Errorf("%v is not a side input of stage %d", r.job.Program[exchange], r.stage.ID)
 		}
-		return r.read(c, exchange, r.spec.Producers[exchange], lo, hi), nil
+		return r.newBlockSource(r.newReader(c, exchange, r.spec.Producers[exchange], lo, hi), lo), nil
 	}
 }
 

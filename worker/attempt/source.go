@@ -12,12 +12,15 @@ import (
 	"fletch/shuffle"
 )
 
+// batchReader reads blocks or pieces.
+type batchReader interface {
+	Next() (arrow.Record, error)
+	Close() error
+}
+
 // blockSource reads partitions as a Source.
 type blockSource struct {
-	Reader interface { // of blocks or of pieces
-		Next() (arrow.Record, error)
-		Close() error
-	}
+	Reader    batchReader
 	replay    *exec.Replay  // nil unless the rounds of a loop read the same blocks
 	share     *budget.Share // it includes the Reader's memory
 	extra     int64         // of that memory, what exceeds shuffle.ReadBytes
@@ -27,13 +30,19 @@ type blockSource struct {
 	bytes     int64         // of all batches
 }
 
+// newBlockSource returns the source of a reader that begins at a partition.
+func (r *run) newBlockSource(reader batchReader, partition int) *blockSource {
+	r.task.Share.Must(shuffle.ReadBytes)
+	return &blockSource{Reader: reader, share: r.task.Share, partition: partition}
+}
+
 func (s *blockSource) Next() (rec arrow.Record, err error) {
 	if s.replay != nil {
 		rec, err = s.replay.Next(s.Reader.Next)
 	} else {
 		rec, err = s.Reader.Next()
 	}
-	if r, ok := s.Reader.(*shuffle.Reader); ok && s.share != nil {
+	if r, ok := s.Reader.(interface{ Bytes() int64 }); ok && s.share != nil {
 		extra := max(0, r.Bytes()-shuffle.ReadBytes)
 		s.share.Must(max(0, extra-s.extra))
 		s.share.Give(max(0, s.extra-extra))
