@@ -35,6 +35,9 @@ const (
 	// manyFiles is the number of files that give all cores work without being cut. It limits how many smaller than a split are inspected.
 	manyFiles = 128
 
+	// minLoopBytes is the size up to which a job with a loop reads files whole. Its rounds keep the division of the input.
+	minLoopBytes = 64 << 10
+
 	// compressedRatio is the estimated ratio of uncompressed to compressed size.
 	compressedRatio = 4
 )
@@ -107,6 +110,9 @@ func (s Selection) Split(ctx context.Context, in *plan.Input, g *plan.Graph) ([]
 	uncut := target // the size up to which files are always read whole
 	if sliced {
 		uncut = min(target, max(minSplitBytes, found.Bytes/manyFiles))
+	}
+	if sliced && g.HasLoops() && !g.HasCheckpoints() { // the fingerprints of checkpoints cover the splits
+		uncut = min(uncut, max(minLoopBytes, found.Bytes/manyFiles))
 	}
 	if err := inspectAll(ctx, files, uncut); err != nil {
 		return nil, plan.Found{}, err

@@ -124,6 +124,25 @@ func TestSplitsOfLoops(t *testing.T) {
 	}
 }
 
+func TestSmallFilesAreDivisibleForIterate(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "points.txt")
+	must(t, os.WriteFile(path, []byte(strings.Repeat("1 2 3\n", 20_000)), 0o666))
+	loop, checkpoint := plan.Node{Loop: new(plan.Loop)}, plan.Node{Checkpoint: new(plan.Checkpoint)}
+	for _, c := range []struct {
+		nodes []plan.Node
+		want  bool
+	}{{nil, false}, {[]plan.Node{loop}, true}, {[]plan.Node{loop, checkpoint}, false}} {
+		in := &plan.Input{Patterns: []string{path}}
+		selection, err := Select(t.Context(), in, "", nil)
+		must(t, err)
+		splits, _, err := selection.Split(t.Context(), in, &plan.Graph{Nodes: c.nodes})
+		must(t, err)
+		if got := splits[0].Files[0].Divisible; got != c.want {
+			t.Errorf("with %d nodes, it is divisible: %t", len(c.nodes), got)
+		}
+	}
+}
+
 func TestSplitsOfSpecialFiles(t *testing.T) {
 	root := tree(t, "a.txt")
 	fifo := filepath.Join(root, "fifo")

@@ -54,7 +54,7 @@ func DefaultRules() *Rules {
 			Inner:       plan.Grain{Count: 16, MinBytes: 256 << 10, MaxBytes: 2 << 20},
 			InnerCopies: 16,
 			// A state of some thousand records takes a round longer than the fixed costs of a few tasks.
-			Round: plan.Grain{SingleBytes: 64 << 10, Count: 16, MinBytes: 16 << 10, MaxBytes: 2 << 20},
+			Round: plan.Grain{SingleBytes: 64 << 10, Count: 16, MinBytes: 32 << 10, MaxBytes: 2 << 20},
 			// The work on so much takes a few times the fixed costs of a task.
 			MinTaskBytes: 256 << 10,
 			FileBytes:    16 << 10,
