@@ -122,12 +122,15 @@ var jobs = map[string]func(args []string) (*engine.Job, error){
 	"credentials": func([]string) (*engine.Job, error) {
 		return nil, fmt.Errorf("key %q, token %q", os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SESSION_TOKEN"))
 	},
-	"verified": func([]string) (*engine.Job, error) { return nil, fmt.Errorf("verified %q", Verified()) },
-	"panics":   func([]string) (*engine.Job, error) { panic("out of luck") },
-	"goexit":   func([]string) (*engine.Job, error) { new(testing.T).FailNow(); return nil, nil },
-	"nothing":  func([]string) (*engine.Job, error) { return nil, nil },
-	"exits":    func([]string) (*engine.Job, error) { os.Exit(3); return nil, nil },
-	"leaves":   func([]string) (*engine.Job, error) { os.Exit(0); return nil, nil },
+	"verified": func([]string) (*engine.Job, error) {
+		version, fits := Verified()
+		return nil, fmt.Errorf("verified %q, fits %t", version, fits)
+	},
+	"panics":  func([]string) (*engine.Job, error) { panic("out of luck") },
+	"goexit":  func([]string) (*engine.Job, error) { new(testing.T).FailNow(); return nil, nil },
+	"nothing": func([]string) (*engine.Job, error) { return nil, nil },
+	"exits":   func([]string) (*engine.Job, error) { os.Exit(3); return nil, nil },
+	"leaves":  func([]string) (*engine.Job, error) { os.Exit(0); return nil, nil },
 	"crashes": func([]string) (*engine.Job, error) {
 		go func() { panic("apart") }()
 		select {}
@@ -380,8 +383,9 @@ func TestDescribeNobody(t *testing.T) {
 // TestVerified gives the child the version that its parent has verified, and never one from the job's variables.
 func TestVerified(t *testing.T) {
 	for _, version := range []string{"one", ""} {
-		_, err := Job(t.Context(), Config{Path: "verified", Verified: version, Env: []string{verifiedEnv + "=another"}, Timeout: testTimeout})
-		if want := fmt.Sprintf("verified %q", version); err == nil || !strings.Contains(err.Error(), want) {
+		fits, env := version != "", []string{verifiedEnv + "=another", fitsEnv + "=true"}
+		_, err := Job(t.Context(), Config{Path: "verified", Verified: version, Fits: fits, Env: env, Timeout: testTimeout})
+		if want := fmt.Sprintf("verified %q, fits %t", version, fits); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}
