@@ -37,7 +37,7 @@ func TestLoop(t *testing.T) {
 	c.Run(t, 0, append(append([]string{"run"}, job...), dir+"/quiet")...)
 
 	worker := c.Arm(t, failpoint.WorkerCommitted, failpoint.Order{Action: failpoint.Kill, Passage: 40})
-	leader := c.Arm(t, failpoint.MasterApplied, failpoint.Order{Action: failpoint.Kill, Passage: 150})
+	leader := c.Arm(t, failpoint.MasterApplied, failpoint.Order{Action: failpoint.Kill, Passage: 100})
 	id := c.Detach(t, append(job, dir+"/out")...)
 	worker()
 	harness.Must(t, c.Up())
