@@ -63,7 +63,7 @@ func init() { // the functions refer to the map
 		siblingJob:    jobVerb(readsOneInbox),           // appends other rows of the same files
 		downstreamJob: ordinary(jobVerb(keepsOldParts)), // copies what is new in the first output to the mart
 		load:          jobVerb(readsOneInbox, "named"),  // the main job appends all input
-		refresh:       jobVerb(readsOneInbox, "named"),  // it replaces the outputs with all input
+		refresh:       jobVerb(mayRefresh, "named"),     // it replaces the outputs with all input
 		compactJob: ordinary(verb{ // with narrow, its struct lacks a column
 			play: (*world).run, starts: true, applies: keepsOldParts, outputs: directoryKinds,
 			options: []string{"narrow"},

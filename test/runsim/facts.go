@@ -35,7 +35,14 @@ func (w *world) record(e script.Event) {
 	for _, word := range e.Words() {
 		w.unusualIf(isUnusual(word), word)
 	}
-	w.unusualIf(!verbs[e.Verb()].ordinary, e.Verb())
+	w.unusualIf(!verbs[e.Verb()].ordinary && !w.isRunByHand(e), e.Verb())
+}
+
+// isRunByHand reports whether an event only does what each night's run does. With checkpoints, it stops at the
+// unfinished commit of a named run.
+func (w *world) isRunByHand(e script.Event) bool {
+	mayStop := has("state-dir", "checkpoint")(w.setup) && w.isUnfinished(mainJob)
+	return e.Verb() == refresh && w.setup.Has("replace") && !mayStop
 }
 
 // skip takes them back, because the event has no effect.

@@ -182,7 +182,11 @@ func (g *generator) night() {
 func (g *generator) retryLate() {
 	g.add(mainJob, pick(g, "bug", g.fault(pick(g, g.faults...), false)))
 	g.add("night")
-	g.event(mainJob, g.oneIn(4))
+	if isByHand := !g.ordinary && replacesByName(g.script[0]) && g.oneIn(3); isByHand {
+		g.add(refresh)
+	} else {
+		g.event(mainJob, g.oneIn(4))
+	}
 	g.add(mainJob, "yesterday")
 	g.add("night")
 }

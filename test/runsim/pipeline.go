@@ -90,6 +90,9 @@ var (
 	appendsBlindly = both(both(has("daily"), has("unnamed")), lacks("replace")) // a retry looks like a new run
 	appendsByName  = both(has("daily"), lacks("replace", "unnamed"))
 
+	replacesByName = both(has("replace"), lacks("unnamed"))
+	mayRefresh     = func(setup script.Event) bool { return readsOneInbox(setup) || replacesByName(setup) }
+
 	replacesDirectoryPartitions = both(has("partitioned"), lacks("whole"))
 )
 

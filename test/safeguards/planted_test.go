@@ -28,6 +28,7 @@ var planted = []file{
 	{"internal/driver/commit/decide/outputs.go", []safeguard{
 		{"a run's name is not recognised", `switch has := «d.hasRun(n, o)»; {`, "false", simulator},
 		{"a lost output is not computed again", `case «o.State == runs.Lost»,`, "false", scripts},
+		{"a late retry replaces an unnamed run", `e := v.UnnamedReplacer; «e != nil» &&`, "false", scripts},
 		{"the record is trusted for a removed output", `(«!canBeAsked» ||`, "true", simulator},
 	}},
 	{"internal/driver/commit/decide/files.go", []safeguard{

@@ -26,6 +26,9 @@ type View struct {
 	Submitted int64
 	// ReplacerSubmitted is the time of the manifest's Replacer, or 0 if that has no entry.
 	ReplacerSubmitted int64
+	// UnnamedReplacer is the entry that has last replaced the output, if its run has no name. Rewrites don't count,
+	// because their rows are as old as those that they have read. It is nil unless Scope.Replaces is set.
+	UnnamedReplacer *Entry
 	// SameName has the runs with the same name and other arguments. One without an entry is zero.
 	SameName []Entry
 	// Loads are the loads whose input a tracked run may repeat, the latest first.
@@ -59,6 +62,8 @@ type Scope struct {
 	Roots []plan.Root
 	// LoadsTables says that it is a load of a table or a connector, which no earlier one may have read.
 	LoadsTables bool
+	// Replaces says that it removes all earlier rows of the output.
+	Replaces bool
 }
 
 // View returns the view of a run.
@@ -89,6 +94,11 @@ func (l *Ledger) View(ctx context.Context, r Run, s Scope) (*View, error) {
 	if err := l.recallNames(ctx, &v.State); err != nil {
 		return nil, err
 	}
+	if s.Replaces {
+		if err := l.findUnnamedReplacer(ctx, v); err != nil {
+			return nil, err
+		}
+	}
 	return v, cmp.Or(l.findSameName(ctx, v, r), l.findRestored(ctx, v, r.Job), l.findLoads(ctx, v, r.Job, s))
 }
 
@@ -105,6 +115,19 @@ func (l *Ledger) HasJob(name string) bool {
 func (l *Ledger) knows(job string) bool {
 	isOwn := func(r plan.Root) bool { return r.Job == job }
 	return l.head.Jobs[job].since() > 0 || slices.ContainsFunc(l.Manifest.Roots, isOwn)
+}
+
+// findUnnamedReplacer reads entries, because the head and the manifest keep only a named replacer.
+func (l *Ledger) findUnnamedReplacer(ctx context.Context, v *View) error {
+	return l.each(ctx, 0, func(e *Entry) bool {
+		if !e.Replaces || e.Rewrites {
+			return true
+		}
+		if e.Name == "" {
+			v.UnnamedReplacer = e
+		}
+		return false
+	})
 }
 
 func (l *Ledger) findSameName(ctx context.Context, v *View, r Run) error {

@@ -94,6 +94,9 @@ func (d *decider) isOvertaken(n *plan.Node) bool {
 		return false
 	}
 	follows := d.own.Follows[runs.Key(d.graph, n)]
+	if e := v.UnnamedReplacer; e != nil && !slices.Contains(follows, e.Commit) && e.Submitted > d.own.Submitted {
+		return true
+	}
 	switch {
 	case slices.Contains(follows, v.Replacer):
 		return false
@@ -171,6 +174,9 @@ func (d *decider) prepareUpdates() {
 		if n.Replaces() && d.label != "" {
 			u.Supersedes = d.failedBefore(key)
 			d.Follows[key] = append([]string{d.ledgerOf(n).Replacer}, u.Supersedes...)
+			if e := d.ledgerOf(n).UnnamedReplacer; e != nil { // it has no label
+				d.Follows[key] = append(d.Follows[key], e.Commit)
+			}
 		}
 		if u.Repeats { // the record does not show the place of an old run, and its first command must stay done
 			u.Supersedes = d.Target.FormerLabels(d.label)

@@ -25,6 +25,20 @@ func replacedWithoutEntry(w *world) {
 	w.Runs[0].Follows = map[string][]string{w.Runs[0].Sinks[0]: {""}}
 }
 
+func replacedUnnamedAt(began int64) change {
+	return func(w *world) {
+		w.Ledgers[0].UnnamedReplacer = &ledger.Entry{Commit: "by-hand", Run: ledger.Run{Job: "job", Submitted: began}}
+	}
+}
+
+// followsFirstTry gives the recorded run the predecessors that a first try would find now.
+func followsFirstTry(w *world) {
+	first := w.Facts
+	first.Runs = nil
+	d, _ := decide.Decide(first)
+	w.Runs[0].Follows = d.Follows
+}
+
 func partitioned(w *world) { w.Graph.Nodes[0].Sink.Table = true }
 
 func TestLateRetry(t *testing.T) {
@@ -36,6 +50,21 @@ func TestLateRetry(t *testing.T) {
 	}, {
 		name:  "replaced by an earlier run",
 		given: given(named, writes(plan.Replaces), tried(), writtenAt(submitted-1)),
+		want:  "compute",
+		warns: phrases("resumes"),
+	}, {
+		name:  "replaced by a later run without a name",
+		given: given(named, writes(plan.Replaces), tried(), replacedUnnamedAt(submitted+1)),
+		want:  "skip",
+		warns: phrases("/a stays as it is"),
+	}, {
+		name:  "replaced by an earlier run without a name",
+		given: given(named, writes(plan.Replaces), tried(), replacedUnnamedAt(submitted-1)),
+		want:  "compute",
+		warns: phrases("resumes"),
+	}, {
+		name:  "the first try has found that run, whose clock is ahead",
+		given: given(named, writes(plan.Replaces), tried(), replacedUnnamedAt(submitted+1), followsFirstTry),
 		want:  "compute",
 		warns: phrases("resumes"),
 	}, {

@@ -139,10 +139,11 @@ func (d *decider) checkName() error {
 }
 
 // wouldOverwrite reports whether the job would replace an output that may have had the run from another command, or in
-// which a run of another name has followed one of this name.
+// which a run of another name, or of none, has followed one of this name.
 func (d *decider) wouldOverwrite(n *plan.Node) bool {
 	v := d.ledgerOf(n)
-	isFollowed := len(v.SameName) > 0 && path.Dir(v.Replacer) != path.Dir(d.label)
+	hasOtherReplacer := v.UnnamedReplacer != nil || path.Dir(v.Replacer) != path.Dir(d.label)
+	isFollowed := len(v.SameName) > 0 && hasOtherReplacer
 	return n.Replaces() && (isFollowed || d.mayBeRepeatedIn(n))
 }
 

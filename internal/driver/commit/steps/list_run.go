@@ -132,6 +132,7 @@ func (l *lister) viewLedgers(ctx context.Context) error {
 		}
 		l.ledgers[n.ID] = stored
 		scope := ledger.Scope{Tracked: decide.Tracks(g, n), Roots: roots, LoadsTables: len(f.Reloaded) > 0}
+		scope.Replaces = n.Replaces()
 		if f.Ledgers[n.ID], err = stored.View(ctx, f.Command, scope); err != nil {
 			return err
 		}

@@ -303,7 +303,7 @@ func (m *Model) isLate(t *Try, r Row, overlooks bool) bool {
 	precedes := func(x *Try) bool {
 		return x.Run == t.target() && !x.Incremental && m.unusual < x.start && 0 < x.computed && x.computed < other.start
 	}
-	isLater := t.Named && other.Named && other.start > m.first[t.target()].start
+	isLater := t.Named && (other.Named || other.Replaces) && other.start > m.first[t.target()].start
 	return isLater && (t.Replaces && overlooks || (t.Upserts || !other.Incremental) && m.anyTry(precedes))
 }
 
