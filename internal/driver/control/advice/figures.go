@@ -1,6 +1,7 @@
 package advice
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -104,20 +105,21 @@ func (f *figures) inputs() []int {
 	return nil
 }
 
-// atOnce returns how many of the attempts overlapped at most, without their waiting.
-func atOnce(attempts []*attempt) (most int) {
-	begins, ends := make([]float64, len(attempts)), make([]float64, len(attempts))
-	for i, a := range attempts {
-		begins[i], ends[i] = a.began(), a.end()
-	}
-	slices.Sort(begins)
-	slices.Sort(ends)
-	ended := 0
-	for i, at := range begins {
-		for ended < len(ends) && ends[ended] <= at {
-			ended++
+// atOnce returns how many of the attempts ran at most at a time. One that was paused for half of its time counts as half.
+func atOnce(attempts []*attempt) int {
+	type change struct{ at, by float64 }
+	changes := make([]change, 0, 2*len(attempts))
+	for _, a := range attempts {
+		if a.busy() > 0 {
+			share := a.busy() / (a.time - a.wait)
+			changes = append(changes, change{a.began(), share}, change{a.end(), -share})
 		}
-		most = max(most, i+1-ended)
 	}
-	return most
+	slices.SortFunc(changes, func(x, y change) int { return cmp.Or(cmp.Compare(x.at, y.at), cmp.Compare(x.by, y.by)) })
+	running, most := 0.0, 0.0
+	for _, c := range changes {
+		running += c.by
+		most = max(most, running)
+	}
+	return int(math.Round(most))
 }
