@@ -132,18 +132,21 @@ func (c *combiner) take(recs layout.Values, n int) {
 	c.keyer.Normalise(&c.keys, recs.First, recs.Stride, n)
 	c.frequent.Add(&c.keys)
 	if c.watchesGrowth() && c.benefit.bypassing <= 0 {
-		if recs, n = c.deferSome(recs, n); n == 0 {
-			return
-		}
-		values = recs.Field(c.keyed.Value.Offset)
+		c.deferSome(recs, n)
+	} else {
+		c.addOrBypass(recs, n, coding == coded)
 	}
+}
+
+// addOrBypass takes n records whose keys are in c.keys. For hasCodes, see add.
+func (c *combiner) addOrBypass(recs layout.Values, n int, hasCodes bool) {
 	for !c.benefit.bypass(n) {
 		if c.table.Slots() == 0 { // it was released while records bypassed it
 			c.table.Clear()
 			c.pointed.reset()
 		}
 		if c.table.Reserve(&c.keys) {
-			c.add(values, n, coding == coded)
+			c.add(recs.Field(c.keyed.Value.Offset), n, hasCodes)
 			return
 		}
 		if !c.task.EmptyLargest(c) {

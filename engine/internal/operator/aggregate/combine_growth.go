@@ -70,9 +70,8 @@ func (c *combiner) watchesGrowth() bool {
 	return c.growth != nil && (c.growth.deferring || c.table.Len() >= minJudgedKeys)
 }
 
-// deferSome writes those of n records that are not to be folded, and returns the others. Their keys are in c.keys,
-// before and after the call.
-func (c *combiner) deferSome(recs layout.Values, n int) (layout.Values, int) {
+// deferSome writes those of n records that are not to be folded, and folds the others. Their keys are in c.keys.
+func (c *combiner) deferSome(recs layout.Values, n int) {
 	g := c.growth
 	if g.records >= g.judgeAt {
 		c.judgeGrowth(recs, n)
@@ -90,15 +89,20 @@ func (c *combiner) deferSome(recs layout.Values, n int) (layout.Values, int) {
 		}
 	}
 	if len(deferred) == 0 {
-		return recs, n
+		c.addOrBypass(recs, n, false)
+		return
 	}
 	c.writeDeferred(recs, deferred)
+	if len(folded) == 0 {
+		return
+	}
 	if g.folded.First == nil {
 		g.folded = c.keyed.In.Make(exec.VectorRows)
 	}
 	c.keyed.In.Gather(g.folded.First, recs, folded)
 	c.keyer.Normalise(&c.keys, g.folded.First, g.folded.Stride, len(folded))
-	return g.folded, len(folded)
+	c.addOrBypass(g.folded, len(folded), false)
+	c.keyed.In.Clear(g.folded.First, len(folded)) // they would keep their batches in memory
 }
 
 // deferringAtOnce returns the consumer of borrowed records, which come one at a time. It encodes those that are
@@ -114,6 +118,9 @@ func (c *combiner) deferringAtOnce(collect func(exec.Vector) bool) func(exec.Vec
 		rec := c.keyed.In.Values(v.First)
 		c.task.Enter(c.keyed.Node)
 		c.keyer.Normalise(&c.keys, rec.First, rec.Stride, 1)
+		if g.records >= g.judgeAt { // collect may get too few records for that
+			c.judgeGrowth(rec, 1)
+		}
 		bucket := bucketOf(c.keys.Words[0].Hash)
 		if !g.defers(bucket) {
 			return collect(v)
