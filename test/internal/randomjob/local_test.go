@@ -83,6 +83,15 @@ func TestRandomJobsInLittleMemory(t *testing.T) {
 	})
 }
 
+// TestDeferredValues has so many records for each task that combiners don't fold most of them.
+func TestDeferredValues(t *testing.T) {
+	for _, step := range []string{"SaltedReduce", "RandomCollect"} {
+		job := alone(step, habits(t))
+		job.Rows = 30_000
+		run(t, job, local.Config{Parallelism: 2})
+	}
+}
+
 // eachJob runs a subtest for each of n jobs. Consecutive seeds take turns at the steps.
 func eachJob(t *testing.T, n int, steps []string, test func(*testing.T, randomjob.Job)) {
 	first := seed.Get(t)
