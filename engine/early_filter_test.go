@@ -43,8 +43,11 @@ func TestFilterAfterCount(t *testing.T) {
 		byKey := func(a, b stamped) int { return cmp.Compare(a.Key, b.Key) }
 		byCall := func(a, b stamped) int { return cmp.Compare(a.Call, b.Call) }
 		isDropped := func(s stamped) bool { return s.Call%c.oneIn != 0 }
-		if len(got) != filteredKeys/int(c.oneIn) || !slices.IsSortedFunc(got, byKey) || slices.ContainsFunc(got, isDropped) {
-			t.Errorf("one in %d: the %d results are too few, too many, out of order or not those kept", c.oneIn, len(got))
+		if len(got) != filteredKeys/int(c.oneIn) || slices.ContainsFunc(got, isDropped) {
+			t.Errorf("one in %d: the %d results are not those that were kept", c.oneIn, len(got))
+		}
+		if !slices.IsSortedFunc(got, byKey) {
+			t.Errorf("one in %d: the results are not in the order of their keys", c.oneIn)
 		}
 		if slices.IsSortedFunc(got, byCall) != c.isSorted || calls.Load() > filteredKeys*11/10 {
 			t.Errorf("one in %d: %d calls; want the keys sorted before them: %v", c.oneIn, calls.Load(), c.isSorted)

@@ -66,7 +66,8 @@ func Set[V any](into *[]V, of *V) Column {
 		s.Values = concat(s.Values, other.Values)
 		s.limit(&loops)
 	}
-	state := fold.State{Type: reflect.TypeFor[set[V]](), Add: ofField(add), Merge: aggregate.Each(merge), Exact: loops.Exact}
+	state := fold.State{Type: reflect.TypeFor[set[V]](), Add: ofField(add), Merge: aggregate.Each(merge)}
+	state.Exact = loops.Exact
 	c := collection("Set", into, of, state, func(s *set[V]) []V {
 		s.compact(&loops)
 		if len(s.Values) > 1 {
@@ -93,8 +94,8 @@ func collection[V, S any](name string, into *[]V, of *V, state fold.State, value
 	return c
 }
 
-// set is the accumulator of Set. A slice crosses the shuffle much faster than a map, and can hold any type. Adding to it
-// touches only its end, and the duplicates are removed from time to time.
+// set is the accumulator of Set. A slice crosses the shuffle much faster than a map, and can hold any type.
+// Adding to it touches only its end, and the duplicates are removed from time to time.
 type set[V any] struct {
 	Values []V
 	// Distinct is how many of the first values are known to differ. Stored checkpoints depend on the column's name.

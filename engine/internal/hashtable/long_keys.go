@@ -46,7 +46,8 @@ func (l *longKeys) add(key string) (mark uint64, bytes int64) {
 	chunk := l.chunks[last]
 	offset := len(chunk) - l.free
 	l.free -= copy(chunk[offset:], key)
-	mark = batch.LongTag | uint64(last+1)<<(2*chunkShift) | uint64(offset)<<chunkShift | uint64(min(need, maxChunk)%maxChunk)
+	length := min(need, maxChunk) % maxChunk
+	mark = batch.LongTag | uint64(last+1)<<(2*chunkShift) | uint64(offset)<<chunkShift | uint64(length)
 	return mark, bytes
 }
 

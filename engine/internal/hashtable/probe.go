@@ -89,8 +89,8 @@ const (
 )
 
 // warm precedes the searches for warmKeys words, from the given one on. It loads the slots where those for the next warmKeys begin
-// into the processor's cache, so that their cache misses overlap with each other and with these searches. Finds says that
-// they are likely to find keys.
+// into the processor's cache, so that their cache misses overlap with each other and with these searches.
+// Finds says that they are likely to find keys.
 func (t *Table) warm(keys *batch.Vector, from int, finds bool) {
 	size := t.slots.Stride
 	if uintptr(t.slots.n)*size <= cachedBytes {
