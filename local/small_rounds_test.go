@@ -35,7 +35,8 @@ func TestSmallRoundsAreDividedAlike(t *testing.T) {
 	nodes, salt := 10_000+r.Int64N(40_000), 2+r.Int64N(1000)
 	var want []pair
 	for _, config := range roundConfigs {
-		got, err := local.CollectWith(t.Context(), mixing(nodes, salt, func(_, last int64) int64 { return last }), config)
+		lasts := mixing(nodes, salt, func(_, last int64) int64 { return last })
+		got, err := local.CollectWith(t.Context(), lasts, config)
 		if want == nil {
 			want = got
 		}
@@ -65,7 +66,8 @@ func TestRoundsMayChangeConstantRecords(t *testing.T) {
 		round := func(totals engine.Dataset[pair]) engine.Dataset[pair] {
 			return sumByKey(engine.Broadcast(lists, totals, add))
 		}
-		got, err := local.CollectWith(t.Context(), engine.Repeat(engine.FromSlice(job, []pair{{Value: 3}}), rounds, round), config)
+		last := engine.Repeat(engine.FromSlice(job, []pair{{Value: 3}}), rounds, round)
+		got, err := local.CollectWith(t.Context(), last, config)
 		total := int64(3)
 		for range rounds {
 			total = points * (1 + total%7)

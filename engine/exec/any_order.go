@@ -7,7 +7,8 @@ import (
 )
 
 // OnlyJoinsSeeOrder reports whether the order in which records leave the stage's root reaches no operator but joins
-// and the divided state of a loop, which promise no order. The root may then choose any order that is the same in every run.
+// and the divided state of a loop, which promise no order. The root may then choose any order that is the same in
+// every run.
 func (t *Task) OnlyJoinsSeeOrder() bool {
 	if t.stage == nil || t.program.PinsPlacement() {
 		return false
@@ -15,7 +16,7 @@ func (t *Task) OnlyJoinsSeeOrder() bool {
 	return t.program.endsInJoins(t.stage.Root, t.dividedState())
 }
 
-// IsInLoopWithoutJoins reports whether the stage is in a loop without joins. Some joins are faster if their keys are sorted.
+// IsInLoopWithoutJoins reports whether the stage is in a loop without joins. Joins may gain from sorted keys.
 func (t *Task) IsInLoopWithoutJoins() bool {
 	if t.stage == nil || t.stage.Loop == 0 {
 		return false

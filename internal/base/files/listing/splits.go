@@ -35,7 +35,7 @@ const (
 	// manyFiles is the number of files that give all cores work without being cut. It limits how many smaller than a split are inspected.
 	manyFiles = 128
 
-	// minLoopBytes is the size up to which a job with a loop reads files whole. Its rounds keep the division of the input.
+	// minLoopBytes is the size up to which a job with a loop reads files whole. Rounds keep the input's division.
 	minLoopBytes = 64 << 10
 
 	// compressedRatio is the estimated ratio of uncompressed to compressed size.

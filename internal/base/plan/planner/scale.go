@@ -26,7 +26,7 @@ type Scale struct {
 	// Inner replaces Parts for runs that make no files, unless functions of the job follow. InnerCopies replaces Folding.Copies in both cases.
 	Inner       plan.Grain
 	InnerCopies int64
-	// Round replaces Parts and Inner for what each round of a loop reads. All rounds together are much work even if it is small.
+	// Round replaces Parts and Inner for what each round of a loop reads. Even if that is small, it is read often.
 	Round plan.Grain
 	// MinTaskBytes replaces Parts.MinBytes for the other slices and runs that make no files. Each file of a source counts FileBytes more than its size.
 	MinTaskBytes, FileBytes int64

@@ -36,7 +36,7 @@ type Config struct {
 	SHA256 string
 	// Verified is the plugins.FileVersion of the file, if the caller has verified its checksum. The child does not hash that version again.
 	Verified string
-	// Fits says that this version has also passed plugins.Fits in the same program as Executable. The child does not repeat that.
+	// Fits says that this version has also passed plugins.Fits in the program Executable, so the child skips that.
 	Fits bool
 	// Args are the job's own arguments.
 	Args []string
@@ -131,7 +131,8 @@ func startDescriber(config Config) (*describer, error) {
 	}
 	d.cmd.Args[0], d.cmd.Env = "fletch", append(storecreds.Inherited(os.Environ(), config.Env), config.Env...)
 	d.cmd.Env = append(d.cmd.Env, submittedEnv+"="+strconv.FormatInt(config.Submitted, 10), verifiedEnv+"="+config.Verified)
-	d.cmd.Env = append(d.cmd.Env, protocolEnv+"="+strconv.Itoa(api.Protocol), fitsEnv+"="+strconv.FormatBool(config.Fits))
+	d.cmd.Env = append(d.cmd.Env, protocolEnv+"="+strconv.Itoa(api.Protocol))
+	d.cmd.Env = append(d.cmd.Env, fitsEnv+"="+strconv.FormatBool(config.Fits))
 	d.printed = config.Mask.Writer(config.Stderr)
 	printed := &truncatingWriter{w: d.printed, left: printedBytes}
 	d.cmd.Stdout, d.cmd.Stderr = printed, printed
