@@ -7,6 +7,7 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/fault"
+	"fletch/internal/base/plan"
 )
 
 // Guests runs code of the engine for the goroutines that a job's function starts. These can't use the task: its
@@ -15,7 +16,8 @@ import (
 type Guests struct {
 	host    *Task // only for what does not change during a run
 	program Program
-	run     run
+	stage   *plan.Stage
+	node    int
 	ctx     context.Context //nolint:containedctx // ends with the run
 
 	busy    sync.Mutex // held while a guest runs
@@ -27,7 +29,7 @@ var errRunEnded = errors.New("the run has ended")
 // NewGuests returns the guests of a node. The run does not end while one is running.
 func NewGuests(t *Task, node int) *Guests {
 	ctx, cancel := context.WithCancelCause(t.Context)
-	g := &Guests{host: t, program: t.program, run: run{stage: t.stage, root: t.root, op: node, row: -1}, ctx: ctx}
+	g := &Guests{host: t, program: t.program, stage: t.stage, node: node, ctx: ctx}
 	t.AtEnd(func() {
 		cancel(errRunEnded)
 		g.busy.Lock()
@@ -67,7 +69,7 @@ func (g *Guests) serve(c *coro.Coroutine, f func(*Task)) (err error) {
 		SideInput:  host.SideInputFor(c),
 		Sides:      host.Sides,
 		program:    g.program,
-		run:        g.run,
+		run:        run{stage: g.stage, root: g.stage.Root, op: g.node, row: -1},
 	}
 	ended := false
 	defer func() {

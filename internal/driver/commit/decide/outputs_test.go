@@ -27,7 +27,7 @@ func replacedWithoutEntry(w *world) {
 
 func replacedUnnamedAt(began int64) change {
 	return func(w *world) {
-		w.Ledgers[0].UnnamedReplacer = &ledger.Entry{Commit: "by-hand", Run: ledger.Run{Job: "job", Submitted: began}}
+		w.Ledgers[0].UnnamedReplacer = &ledger.Entry{Commit: "by-hand", Job: "job", Submitted: began}
 	}
 }
 
