@@ -98,8 +98,8 @@ func collection[V, S any](name string, into *[]V, of *V, state fold.State, value
 // Adding to it touches only its end, and the duplicates are removed from time to time.
 type set[V any] struct {
 	Values []V
-	// Distinct is how many of the first values are known to differ. Stored checkpoints depend on the column's name.
-	Distinct int `fletch:"Sorted"`
+	// Distinct is how many of the first values are known to differ.
+	Distinct int
 }
 
 // minNew is how many new values a set collects at least before it removes duplicates.
