@@ -34,7 +34,7 @@ type Config struct {
 	// MemoryBytes is the memory that the engine tries to stay within. Task memory gets 50% of it. Shuffle blocks get an eighth; further
 	// blocks go to disk. Fewer tasks run at a time if each would have less than 16 MiB. Main makes MemoryBytes the garbage collector's
 	// limit for the whole process. Run leaves that to its caller (see debug.SetMemoryLimit). Jobs that run at the same time each have
-	// their own budget. Default: half of the machine's memory, or of the cgroup's limit; shuffle blocks then get 64 MiB for each core.
+	// their own budget. Default: half of the machine's memory, or of the cgroup's limit.
 	MemoryBytes int64
 	// TempDir is the directory for intermediate data that does not fit into memory. Default: TMPDIR or /tmp. If TMPDIR
 	// is not set and /tmp is kept in memory, it is /var/tmp.

@@ -361,6 +361,20 @@ func TestFailingSortKeys(t *testing.T) {
 	}
 }
 
+// TestRefusedKeyOfSerializedRecord has a key that can't be encoded, in a record that a sort serializes.
+func TestRefusedKeyOfSerializedRecord(t *testing.T) {
+	lists := engine.Map(engine.Range(engine.NewJob("keys"), 0, 1000), func(n int64) []any {
+		if n == 777 {
+			return []any{make(chan int)}
+		}
+		return []any{n}
+	})
+	got, err := local.CollectWith(t.Context(), engine.Shuffle(lists, 1), local.Config{MaxFailedRecords: 1})
+	if err != nil || len(got) != 999 {
+		t.Errorf("%d records, error %v", len(got), err)
+	}
+}
+
 // TestFailingTopKey makes the key function of a TopN fail when the kept records exceed the memory.
 func TestFailingTopKey(t *testing.T) {
 	const rows = 12_500 // the first 12,000 take more than the 32 MiB that tasks have

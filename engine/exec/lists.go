@@ -12,6 +12,7 @@ import (
 type list struct {
 	offset  uintptr
 	element *layout.Layout
+	texts   []uintptr // the offsets of an element's strings
 }
 
 // listsOf returns the slices of a type. It returns none if copying these would not make a record independent of the
@@ -22,7 +23,8 @@ func listsOf(t reflect.Type) (lists []list) {
 		switch {
 		case isFlat(f.Type):
 		case f.Type.Kind() == reflect.Slice && isFlat(f.Type.Elem()):
-			lists = append(lists, list{f.Offset, layout.Of(f.Type.Elem())})
+			texts, _ := batch.Texts(f.Type.Elem())
+			lists = append(lists, list{f.Offset, layout.Of(f.Type.Elem()), texts})
 		default:
 			return nil
 		}
@@ -71,6 +73,21 @@ func (c *listCopier) copy(rec unsafe.Pointer) bool {
 		}
 	}
 	return true
+}
+
+// textBytes returns the length of the strings in the slices of a record. A short slice may have large ones.
+func (c *listCopier) textBytes(rec unsafe.Pointer) (bytes int) {
+	for _, l := range c.lists {
+		if len(l.texts) == 0 {
+			continue
+		}
+		s := (*layout.Slice)(unsafe.Add(rec, l.offset))
+		elements := layout.Values{First: s.First, Stride: l.element.Size}
+		for i := range s.Len {
+			bytes += textBytes(elements.At(i), l.texts)
+		}
+	}
+	return bytes
 }
 
 // separate follows a vector. The elements of its slices may be views.

@@ -51,6 +51,7 @@ func (o *Output) waits() bool {
 		return false
 	}
 	o.owned++
+	o.bytes += o.lists.textBytes(last)
 	bytes := o.bytes + extentBytes(last, o.extents)
 	if o.n == o.recs.rows || bytes >= VectorBytes {
 		return false

@@ -111,9 +111,7 @@ func (w *serialWriter) consume(v Vector) bool {
 	for i, row := range v.Rows {
 		t.Advance()
 		t.op, t.row = w.node, int(row)
-		if err := batch.Catch(func() { w.add(recs.At(i)) }); err != nil {
-			t.AbortOn(t.Blame(err, nil))
-		}
+		w.add(recs.At(i))
 		if w.n == w.recs.rows || int64(len(w.bytes))+w.keyBytes >= VectorBytes {
 			w.flush()
 		}
@@ -128,7 +126,10 @@ func (w *serialWriter) add(rec unsafe.Pointer) {
 		bytes = w.order(append(bytes, make([]byte, sortKeyLength)...), rec)
 		binary.LittleEndian.PutUint32(bytes[start:], uint32(len(bytes)-start-sortKeyLength))
 	}
-	w.bytes = w.serializer.Append(bytes, rec, value)
+	// A record can be quarantined if its key is refused, but an encoding that fails always fails the job.
+	if err := batch.Catch(func() { w.bytes = w.serializer.Append(bytes, rec, value) }); err != nil {
+		w.task.AbortOn(w.task.Blame(err, nil))
+	}
 	value.Bytes = zerocopy.String(w.bytes[start:])
 	w.key.Copy(moved, rec)
 	w.keyBytes += w.keys.Of(moved)

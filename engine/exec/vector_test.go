@@ -14,9 +14,9 @@ import (
 	"fletch/engine/exec"
 )
 
-// singly passes on records one at a time. Results with a slice are not collected, as a function may use that slice again.
+// singly passes on records one at a time. Results with a pointer are not collected, as a function may use its target again.
 func singly[T any](in engine.Dataset[T]) engine.Dataset[T] {
-	return engine.Map(engine.Map(in, func(rec T) []T { return []T{rec} }), func(one []T) T { return one[0] })
+	return engine.Map(engine.Map(in, func(rec T) *T { return &rec }), func(one *T) T { return *one })
 }
 
 func TestFailureInVectorNamesItsRecord(t *testing.T) {
@@ -104,6 +104,56 @@ func TestLargeResultsEndVector(t *testing.T) {
 	write(engine.Map(texts, func(s string) int { waiting--; return len(s) }))
 	if err := newJobRunner(t, job).source(0, 1000); err != nil || most != 2 {
 		t.Errorf("%d results of 40 KiB waited, want 2; %v", most, err)
+	}
+}
+
+// TestLargeTextsInShortSlicesEndVector is TestLargeResultsEndVector for strings that are the elements of a slice.
+func TestLargeTextsInShortSlicesEndVector(t *testing.T) {
+	type page struct {
+		Number int
+		Text   string
+	}
+	large := strings.Repeat("x", 20<<10)
+	waiting, most := 0, 0
+	job := engine.NewJob("test")
+	books := engine.Map(engine.Range(job, 0, 1000), func(int64) []page {
+		waiting++
+		most = max(most, waiting)
+		return []page{{1, large}, {2, large}}
+	})
+	write(engine.Map(books, func(pages []page) int { waiting--; return len(pages) }))
+	if err := newJobRunner(t, job).source(0, 1000); err != nil || most != 2 {
+		t.Errorf("%d results of 40 KiB waited, want 2; %v", most, err)
+	}
+}
+
+// TestBorrowedRecordFollowsCopies has copied records wait in an exchange, which must encode a borrowed one at once.
+func TestBorrowedRecordFollowsCopies(t *testing.T) {
+	type row struct {
+		Name string
+		List []int64
+	}
+	job := engine.NewJob("test")
+	few := engine.Filter(engine.Range(job, 0, 1000), func(n int64) bool { return n%exec.VectorRows < 3 })
+	rows := engine.Map(few, func(n int64) row {
+		if n%exec.VectorRows == 0 { // it is too long to be copied
+			return row{List: slices.Repeat([]int64{n}, 100)}
+		}
+		return row{List: []int64{n}}
+	})
+	type keyed = engine.KV[[1]string, row] // with an array of strings, the exchange does not copy borrowed records
+	pairs := engine.KeyBy(rows, func(r row) [1]string { return [1]string{r.Name} })
+	write(engine.PartitionBy(pairs, 1, func(keyed) int { return 0 }))
+	b := newJobRunner(t, job)
+	if err := b.source(0, 1000); err != nil {
+		t.Fatal(err)
+	}
+	var got []int64
+	for _, r := range rowsOf[keyed](t, b.ports[len(job.Program())-2]) {
+		got = append(got, r.Value.List[0])
+	}
+	if len(got) != 12 || !slices.IsSorted(got) {
+		t.Errorf("the exchange has got %v", got)
 	}
 }
 

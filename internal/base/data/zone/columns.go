@@ -10,8 +10,8 @@ import (
 	"fletch/internal/base/data/zerocopy"
 )
 
-// NumberType is the type of a column of Numbers, in which an aggregation moves the zones of its keys. It has 32 bits,
-// and no other Go type has it.
+// NumberType is the type of a column of Numbers, in which an aggregation moves the zones of its keys, and a serialized
+// value those of its times. It has 32 bits, and no other Go type has it.
 var NumberType = arrow.FixedWidthTypes.Time32s
 
 // isTime recognises a column of times. No struct of a job has a timestamp as its field.
