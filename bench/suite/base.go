@@ -3,7 +3,6 @@ package suite
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,8 +10,7 @@ import (
 	"fletch/bench/contest"
 )
 
-// prepareBase builds an entrant's job with Fletch as it was at the commit c.Base. It takes today's source of the job.
-// If that does not compile there, it takes the commit's own.
+// prepareBase builds today's source of an entrant's job with Fletch as it was at the commit c.Base.
 func (e entrant) prepareBase(ctx context.Context, c Config) (_ contest.Contestant, err error) {
 	contestant := contest.Contestant{Name: base, Program: c.bin(e.program() + "-base"), Args: e.args, Env: e.env}
 	dir, err := os.MkdirTemp("", "base-")
@@ -27,15 +25,8 @@ func (e entrant) prepareBase(ctx context.Context, c Config) (_ contest.Contestan
 	if err != nil {
 		return contestant, err
 	}
-	todayErr := buildAs(ctx, contestant.Program, c.Module, e.command, "-tags="+e.tags, "-mod=mod", "-modfile="+modFile)
-	if todayErr == nil {
-		return contestant, nil
-	}
-	fmt.Fprintf(c.Progress, "%s does not compile with %s, which runs its own version of the job\n", e.command, c.Base)
-	if err := buildAs(ctx, contestant.Program, filepath.Join(dir, "bench"), e.command, "-tags="+e.tags); err != nil {
-		return contestant, errors.Join(todayErr, err)
-	}
-	return contestant, nil
+	err = buildAs(ctx, contestant.Program, c.Module, e.command, "-tags="+e.tags, "-mod=mod", "-modfile="+modFile)
+	return contestant, err
 }
 
 // export writes the files of a commit into a directory.
