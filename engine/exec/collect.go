@@ -118,7 +118,8 @@ func (c *collector) stream(node int, finish func() error) Stream {
 func (c *collector) consume(v Vector) bool {
 	recs, n := c.typ.Values(v.First), len(v.Rows)
 	isTakenNow := c.atOnce && !v.Owned && c.clone == nil
-	isAlone := n == 1 && c.n == 0                // otherwise it has to follow the records that wait
+	// A record must not overtake those that wait.
+	isAlone := n == 1 && c.n == 0
 	if isTakenNow && isAlone && c.exact == nil { // there is nothing to cut, so its size does not matter
 		c.task.MaybeYield()
 		c.take(v.First, 1)

@@ -6,6 +6,7 @@ import (
 
 	"fletch/internal/base/data/batch"
 	"fletch/internal/base/data/layout"
+	"fletch/internal/base/data/slab"
 )
 
 // list is a slice in a record, whose elements can't change but for an assignment.
@@ -42,7 +43,7 @@ func isFlat(t reflect.Type) bool {
 // each record on by itself.
 type listCopier struct {
 	lists []list
-	slabs []*layout.Slab // by list
+	slabs []*slab.Slab // by list
 }
 
 // maxCopiedBytes is the size up to which the slices of a record are short.
@@ -51,7 +52,7 @@ const maxCopiedBytes = 512
 func newListCopier(lists []list) *listCopier {
 	c := &listCopier{lists: lists}
 	for _, l := range lists {
-		c.slabs = append(c.slabs, l.element.NewSlab(true))
+		c.slabs = append(c.slabs, slab.New(l.element, true))
 	}
 	return c
 }

@@ -6,6 +6,7 @@ import (
 	"unsafe"
 
 	"fletch/internal/base/data/layout"
+	"fletch/internal/base/data/slab"
 	"fletch/internal/base/data/zone"
 )
 
@@ -34,7 +35,7 @@ type step struct {
 	inner  []step  // of an element, an entry, a present value, or what a conversion stores
 	flat   bool    // inner copies all bytes of an element
 
-	slab      *layout.Slab // for the elements of slices and the targets of pointers
+	slab      *slab.Slab   // for the elements of slices and the targets of pointers
 	optional  sparseColumn // for its functions get and put
 	entries   *mapEntries
 	place     conversion
@@ -67,7 +68,7 @@ const (
 // stepCompiler makes the steps of one codec.
 type stepCompiler struct {
 	sorted bool // see NewSerializer
-	slabs  []*layout.Slab
+	slabs  []*slab.Slab
 	times  int // so far
 
 	// These are for fieldsOf.
@@ -186,7 +187,7 @@ func (c *stepCompiler) elements(kind stepKind, size uintptr, element column) ste
 // allocating is elements for values that decoding has to allocate.
 func (c *stepCompiler) allocating(kind stepKind, t reflect.Type, element column) step {
 	s := c.elements(kind, t.Size(), element)
-	s.slab = layout.Of(t).NewSlab(s.flat)
+	s.slab = slab.New(layout.Of(t), s.flat)
 	c.slabs = append(c.slabs, s.slab)
 	return s
 }

@@ -8,6 +8,7 @@ import (
 	"unsafe"
 
 	"fletch/internal/base/data/layout"
+	"fletch/internal/base/data/slab"
 	"fletch/internal/base/data/zerocopy"
 	"fletch/internal/base/data/zone"
 )
@@ -19,7 +20,7 @@ var errNotSerialized = errors.New("the bytes are not those of a serialized value
 type Deserializer struct {
 	codec *RowCodec
 	steps []step
-	slabs []*layout.Slab
+	slabs []*slab.Slab
 	read  int // bytes, since the slabs' chunks began
 
 	value    Serialized // its bytes are those that have not been read

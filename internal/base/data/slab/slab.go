@@ -1,10 +1,12 @@
-package layout
+// Package slab allocates many small values at a time, for types that are known only at run time.
+package slab
 
 import (
 	"reflect"
 	"unsafe"
 
 	"fletch/internal/base/data/bufpool"
+	"fletch/internal/base/data/layout"
 )
 
 // Slab allocates values of one type in chunks, which many records share. It is for one goroutine.
@@ -20,8 +22,8 @@ type Slab struct {
 // maxChunkBytes limits how much memory a small value keeps alive.
 const maxChunkBytes = 8 << 10
 
-// NewSlab returns a slab of zero values. If the caller overwrites all their bytes, they may have any others.
-func (l *Layout) NewSlab(overwritten bool) *Slab {
+// New returns a slab of zero values. If the caller overwrites all their bytes, they may have any others.
+func New(l *layout.Layout, overwritten bool) *Slab {
 	return &Slab{slice: reflect.SliceOf(l.Type), size: l.Size, unzeroed: overwritten && !l.HasPointers()}
 }
 
