@@ -71,7 +71,7 @@ func simulated(ctx context.Context, c Config, setUp func(*fakeworker.Worker),
 	return f(ctx, l, cluster)
 }
 
-// runUnopened runs a job to its success. Its plugin is never opened, so any file will do.
+// runUnopened runs a job to its success. Its plugin and its program are never opened, so any file will do.
 func (l *localCluster) runUnopened(ctx context.Context, cluster *client.Client, s client.Submission) (client.Job, error) {
 	sha256, _, err := plugins.Sum(l.program)
 	if err == nil {
@@ -81,6 +81,7 @@ func (l *localCluster) runUnopened(ctx context.Context, cluster *client.Client, 
 		return client.Job{}, err
 	}
 	s.Plugin = sha256
+	s.Program = sha256
 	if _, err := cluster.Submit(ctx, s); err != nil {
 		return client.Job{}, err
 	}
