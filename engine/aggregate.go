@@ -162,5 +162,5 @@ func DistinctBy[K, T any](in Dataset[T], key func(T) K, opts ...Option) Dataset[
 	a.selects, a.fold.Borrows = true, true
 	firsts := pairs.reducePairs(kv, a, opts)
 	value := exec.Mapping(func(kv KV[K, T]) T { return kv.Value })
-	return Dataset[T]{d: firsts.project("DistinctBy.record", reflect.TypeFor[T](), value, true)}
+	return Dataset[T]{d: firsts.project("DistinctBy.record", reflect.TypeFor[T](), value)}
 }

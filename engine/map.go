@@ -51,8 +51,8 @@ func (in dataset) mapTo(name string, typ reflect.Type, f exec.Mapper, isGiven bo
 }
 
 // project is mapTo for a mapper that does not change its records, and whose results point only to what these point to.
-func (in dataset) project(name string, typ reflect.Type, f exec.Mapper, isGiven bool) dataset {
-	return in.narrow(name, typ, plan.KeepsOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
+func (in dataset) project(name string, typ reflect.Type, f exec.Mapper) dataset {
+	return in.narrow(name, typ, plan.KeepsOrder, nil, func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
 		return exec.Project(t, out.node, in.typ, out.typ, f, to).InAnyOrder(to)
 	})
 }
@@ -97,7 +97,7 @@ func KeyBy[K, T any](in Dataset[T], key func(T) K) Dataset[KV[K, T]] {
 // keyBy adds the operator of a mapper that calls the function key.
 func (in dataset) keyBy(name string, kv reflect.Type, f exec.Mapper, key reflect.Value) dataset {
 	if getter.OnlyMoves(key) && clone.Of(kv.Field(0).Type) == nil { // the key shares no memory with the value
-		return in.project(name, kv, f, true).keying()
+		return in.project(name, kv, f).keying()
 	}
 	return in.mapTo(name, kv, f, !key.IsNil()).keying()
 }
@@ -110,12 +110,12 @@ func (in dataset) keying() dataset {
 
 // Keys returns the key of each record.
 func Keys[K, V any](in Dataset[KV[K, V]]) Dataset[K] {
-	return Dataset[K]{d: in.d.project("Keys", reflect.TypeFor[K](), exec.Mapping(func(kv KV[K, V]) K { return kv.Key }), true).keying()}
+	return Dataset[K]{d: in.d.project("Keys", reflect.TypeFor[K](), exec.Mapping(func(kv KV[K, V]) K { return kv.Key })).keying()}
 }
 
 // Values returns the value of each record.
 func Values[K, V any](in Dataset[KV[K, V]]) Dataset[V] {
-	return Dataset[V]{d: in.d.project("Values", reflect.TypeFor[V](), exec.Mapping(func(kv KV[K, V]) V { return kv.Value }), true).keying()}
+	return Dataset[V]{d: in.d.project("Values", reflect.TypeFor[V](), exec.Mapping(func(kv KV[K, V]) V { return kv.Value })).keying()}
 }
 
 // MapValues applies f to the value of each record, and keeps its key.

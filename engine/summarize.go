@@ -107,7 +107,7 @@ func (in dataset) flagged(conditions []fold.Condition) dataset {
 			flags[i] = keyed.Present(out, c.Valid) && c.Test(unsafe.Add(rec, c.Offset))
 		}
 	}
-	return in.project("Summarize.if", typ, exec.MappingRows(records, typ.Size(), flag), true).keying()
+	return in.project("Summarize.if", typ, exec.MappingRows(records, typ.Size(), flag)).keying()
 }
 
 // summary adds the operators of a summary without grouping sets.
