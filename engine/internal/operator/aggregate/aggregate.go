@@ -92,7 +92,8 @@ func (g *aggregator) newTable(acc reflect.Type, spare *hashtable.Spare) {
 	g.acc = layout.Of(acc)
 	g.allocated = batch.RowPointed(acc)
 	g.views = g.allocated != nil
-	if g.keyed.Fold.Borrows || g.keyed.deferral != nil { // strings count as views; finding those of a map is slow
+	// Strings count as views, and finding those of a map is slow. But the Add of deferred values may make new ones.
+	if fold := &g.keyed.Fold; fold.Borrows || fold.Reduces && g.keyed.deferral != nil {
 		g.allocated = batch.RowListed(acc)
 	}
 }

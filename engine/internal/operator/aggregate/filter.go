@@ -68,15 +68,18 @@ func (f *filtering) filter(entries *hashtable.Entries, from int) bool {
 	keys := f.finish(entries, from)
 	typ, n := f.to.EarlyFilter.Type, 0
 	before := f.task.Views()
+	var finished int64 // the strings that Finish may have made for what is kept
 	f.to.EarlyFilter.Try(f.to, f.results.First, len(keys), func(rec unsafe.Pointer, number int) {
 		typ.Copy(f.keptRecs.At(n), rec)
 		f.keptKeys[n] = keys[number]
+		finished += f.keyed.Out.Sizer.Of(f.results.At(number))
 		n++
 	})
 	if n == 0 {
 		return true
 	}
-	f.kept.Hold(f.task.Views().Since(before) + int64(len(keys))*shortKeyBytes) // what the strings may be views of
+	viewed := max(finished, f.task.Views().Since(before)) // what the strings may be views of
+	f.kept.Hold(viewed + int64(len(keys))*shortKeyBytes)
 	f.keyer.Normalise(&f.vector, unsafe.Pointer(&f.keptKeys), unsafe.Sizeof(""), n)
 	if !f.kept.Reserve(&f.vector) {
 		return false
