@@ -228,7 +228,7 @@ func (c *combiner) assign(hash uint64, key string) {
 // bypass writes n records without the table: deferred, or else each as an accumulator of one value.
 func (c *combiner) bypass(recs layout.Values, n int) {
 	switch values := recs.Field(c.keyed.Value.Offset); {
-	case c.growth != nil:
+	case c.growth != nil && c.growth.deferring:
 		c.writeDeferred(recs, exec.Numbers(make([]int32, n, exec.VectorRows)))
 	case c.pointed.acc == nil || c.keyed.Fold.Borrows:
 		c.bypassAll(values, n)

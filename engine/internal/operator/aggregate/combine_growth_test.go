@@ -3,6 +3,7 @@ package aggregate
 import (
 	"math/rand/v2"
 	"reflect"
+	"strings"
 	"testing"
 	"unsafe"
 
@@ -62,5 +63,35 @@ func TestGrowthDecidesWhatIsFolded(t *testing.T) {
 		if rows < c.least || rows > c.most {
 			t.Errorf("%s: %d rows were written, want %d to %d", c.name, rows, c.least, c.most)
 		}
+	}
+}
+
+// TestLargeValuesAreNotDeferred has only new keys, so records bypass the table.
+func TestLargeValuesAreNotDeferred(t *testing.T) {
+	type record = batch.KV[int64, string]
+	type lengths = map[int]bool
+	x := KeyedFor[int64, string, lengths](Fold{})
+	x.Value = batch.KeyField{Type: x.In.Type}
+	x.Fold = Fold{
+		Grows: 32,
+		Reads: []rowhash.Field{{Offset: unsafe.Offsetof(record{}.Value), Type: reflect.TypeFor[string]()}},
+		Add:   Each(func(acc *lengths, r record, _ bool) { *acc = lengths{len(r.Value): true} }),
+	}
+	optest.Must(x.Compile())
+	text, in := strings.Repeat("x", 2048), make([]record, 2*trialKeys)
+	for i := range in {
+		in[i] = record{Key: int64(i), Value: text}
+	}
+	var bytes int64
+	optest.OnCoroutine(t, func(task *exec.Task) error {
+		s := Combine(task, optest.PortFunc(func(rec arrow.Record, _ []uint32) error {
+			bytes += batch.SizeOf(rec)
+			return nil
+		}), 7, x)
+		optest.Send(s, in...)
+		return s.Finish()
+	})
+	if most := int64(len(in) * len(text) / 10); bytes > most {
+		t.Errorf("%d bytes were written, want at most %d", bytes, most)
 	}
 }
