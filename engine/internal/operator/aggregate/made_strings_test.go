@@ -85,7 +85,7 @@ func TestStringsOfFilteredResultsAreCounted(t *testing.T) {
 		src := optest.NewSource(optest.Arriving(task), optest.NormalisedCodec[int64, int64](), rows, 1000)
 		err := Pull(task, src, x, true, to)
 		if least := int64(keys / oneIn * madeBytes); callsAtFirst != keys || usedAtFirst < least {
-			t.Errorf("after %d of %d keys, strings of %d bytes are counted as %d", callsAtFirst, keys, least, usedAtFirst)
+			t.Errorf("after %d of %d keys, %d bytes are counted as %d", callsAtFirst, keys, least, usedAtFirst)
 		}
 		return err
 	})
