@@ -22,8 +22,6 @@ type Convergence struct {
 // body is called once, to declare the operators of a round. It may use other datasets of the job, which are computed and shuffled only
 // once. What it computes from state can leave it only through next and done. A record that fails in a round is never quarantined.
 //
-// A state of more than 64 KiB is divided among the cores, so it is not sorted by key after an aggregation.
-//
 // A process keeps constant inputs, or the tables of their joins, between rounds if memory permits. They take
 // at most a sixteenth of --memory, and broadcast ones an eighth. The summary shows each stage's totals over all rounds.
 func Iterate[T any](initial Dataset[T], maxRounds int, body func(state Dataset[T]) (next Dataset[T], done Dataset[bool])) (Dataset[T], Dataset[Convergence]) {

@@ -1,12 +1,16 @@
 package local_test
 
 import (
+	"fmt"
 	"iter"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 
 	"fletch/engine"
+	"fletch/format/csvio"
 	"fletch/local"
 	"fletch/test/seed"
 )
@@ -46,9 +50,85 @@ func TestSmallRoundsAreDividedAlike(t *testing.T) {
 	}
 }
 
-func TestTinyStateStaysSorted(t *testing.T) {
-	got, err := local.CollectWith(t.Context(), mixing(500, 7, func(a, b int64) int64 { return a + b }), roundConfigs[1])
-	if err != nil || len(got) != 500 || !slices.IsSortedFunc(got, func(a, b pair) int { return int(a.Key - b.Key) }) {
+// stateKeys is the number of pairs in a state of about a megabyte.
+const stateKeys = 60_000
+
+// numberedPairs reads such a state from a file, because the planner may slice that.
+func numberedPairs(t *testing.T, job *engine.Job) engine.Dataset[pair] {
+	t.Helper()
+	text := []byte("Key,Value\n")
+	for n := range stateKeys {
+		text = fmt.Appendf(text, "%d,%d\n", n, n)
+	}
+	path := filepath.Join(t.TempDir(), "pairs.csv")
+	if err := os.WriteFile(path, text, 0o666); err != nil {
+		t.Fatal(err)
+	}
+	return csvio.Read[pair](job, path)
+}
+
+// isNumbered reports whether pairs have the keys of numberedPairs, in their order.
+func isNumbered(pairs []pair) bool {
+	for i, p := range pairs {
+		if p.Key != int64(i) {
+			return false
+		}
+	}
+	return len(pairs) == stateKeys
+}
+
+func TestSmallResultOfLoopKeepsItsOrder(t *testing.T) {
+	type pairs = engine.Dataset[pair]
+	passOn := func(state pairs) pairs { return engine.Map(state, func(p pair) pair { return p }) }
+	fixed := local.Config{Parallelism: 2, Partitions: 3}
+	for name, c := range map[string]struct {
+		before, round func(pairs) pairs
+		config        local.Config
+	}{
+		"aggregated in each round":   {passOn, sumByKey, roundConfigs[1]},
+		"aggregated before the loop": {sumByKey, passOn, roundConfigs[1]},
+		"never shuffled":             {passOn, passOn, roundConfigs[1]},
+		"in few partitions":          {passOn, passOn, fixed},
+	} {
+		last := engine.Repeat(c.before(numberedPairs(t, engine.NewJob("order"))), 3, c.round)
+		if got, err := local.CollectWith(t.Context(), last, c.config); err != nil || !isNumbered(got) {
+			t.Errorf("%s: %d records are not sorted by key: %v", name, len(got), err)
+		}
+	}
+}
+
+// TestBroadcastStateIsSorted has a loop whose order only Broadcast can observe.
+func TestBroadcastStateIsSorted(t *testing.T) {
+	job := engine.NewJob("order")
+	check := func(_ int64, state []pair) iter.Seq[pair] {
+		if !isNumbered(state) {
+			t.Error("the state is not sorted by key")
+		}
+		return slices.Values(state)
+	}
+	once := engine.Range(job, 0, 1)
+	last := engine.Repeat(sumByKey(numberedPairs(t, job)), 3, func(state engine.Dataset[pair]) engine.Dataset[pair] {
+		return sumByKey(engine.Broadcast(once, state, check))
+	})
+	keys := engine.Distinct(engine.Map(last, func(p pair) int64 { return p.Key % 2 }))
+	if _, err := local.CollectWith(t.Context(), keys, roundConfigs[1]); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestRoundsMayChangeConstantBytes(t *testing.T) {
+	const points, rounds = 100_000, 4
+	job := engine.NewJob("constant")
+	blobs := engine.Map(engine.Range(job, 0, points), func(int64) []byte { return []byte{0, 0} })
+	raise := func(blob []byte, _ []pair) iter.Seq[pair] {
+		blob[0]++
+		return slices.Values([]pair{engine.Pair(int64(0), int64(blob[0]))})
+	}
+	first := engine.FromSlice(job, []pair{{}})
+	last := engine.Repeat(first, rounds, func(all engine.Dataset[pair]) engine.Dataset[pair] {
+		return sumByKey(engine.Broadcast(blobs, all, raise))
+	})
+	if got, err := local.CollectWith(t.Context(), last, roundConfigs[1]); err != nil || byNode(got)[0] != points {
 		t.Errorf("%v: %v", got, err)
 	}
 }

@@ -6,44 +6,25 @@ import (
 	"fletch/internal/base/plan"
 )
 
-// OnlyJoinsSeeOrder reports whether the order in which records leave the stage's root reaches no operator but joins
-// and the divided state of a loop, which promise no order. The root may then choose any order that is the same in
-// every run.
+// OnlyJoinsSeeOrder reports whether the order in which records leave the stage's root reaches no operator but joins,
+// which promise no order. The root may then choose any order that is the same in every run.
 func (t *Task) OnlyJoinsSeeOrder() bool {
 	if t.stage == nil || t.program.PinsPlacement() {
 		return false
 	}
-	return t.program.endsInJoins(t.stage.Root, t.dividedState())
+	return t.program.endsInJoins(t.stage.Root)
 }
 
-// IsInLoopWithoutJoins reports whether the stage is in a loop without joins. Joins may gain from sorted keys.
-func (t *Task) IsInLoopWithoutJoins() bool {
-	if t.stage == nil || t.stage.Loop == 0 {
-		return false
-	}
-	body := t.program[t.stage.Loop:t.program[t.stage.Loop].Loop.Next]
-	return !slices.ContainsFunc(body, func(op *Operator) bool { return op.Kind == plan.Join })
-}
-
-// dividedState returns the exchange with the next state of the stage's loop, if the planner has divided the root into
-// several runs. Their order is arbitrary, so sorting each would not sort the state. Otherwise it returns -1.
-func (t *Task) dividedState() int {
-	if t.stage.Loop == 0 || !t.FewParts || t.OrdinalEnd-t.Ordinal == t.stage.Partitions {
-		return -1
-	}
-	return t.program[t.stage.Loop].Loop.Next
-}
-
-// endsInJoins reports whether all paths from a node keep the order of records, up to a join, to the node state, or to
-// an exchange whose result is the same for any order. It looks at the whole graph, so all passes over a root agree.
-func (p Program) endsInJoins(node, state int) bool {
+// endsInJoins reports whether all paths from a node keep the order of records, up to a join or to an exchange whose
+// result is the same for any order. It looks at the whole graph, so all passes over a root agree.
+func (p Program) endsInJoins(node int) bool {
 	ordered := map[int]bool{node: true} // the nodes whose records are in that order
 	for _, op := range p[node+1:] {
 		switch {
 		case !slices.ContainsFunc(op.Inputs, func(in int) bool { return ordered[in] }):
 		case op.Kind == plan.Narrow && op.Order == plan.KeepsOrder:
 			ordered[op.ID] = true
-		case op.Kind == plan.Exchange && (op.Order == plan.MakesOrder || p.feedsJoin(op.ID) || op.ID == state):
+		case op.Kind == plan.Exchange && (op.Order == plan.MakesOrder || p.feedsJoin(op.ID)):
 		default:
 			return false
 		}

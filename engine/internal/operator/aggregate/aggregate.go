@@ -45,8 +45,7 @@ func keyOrderMatters(t *exec.Task, x *Keyed) bool {
 	for _, f := range x.Key {
 		f.Leaves(func(leaf batch.KeyField, _ []uintptr) { kinds = append(kinds, leaf.Type.Kind()) })
 	}
-	isText := len(kinds) > 0 && kinds[0] == reflect.String
-	if (isText || t.IsInLoopWithoutJoins()) && t.OnlyJoinsSeeOrder() {
+	if len(kinds) > 0 && kinds[0] == reflect.String && t.OnlyJoinsSeeOrder() {
 		return false
 	}
 	return !t.AnyOrder()

@@ -111,8 +111,9 @@ func (s Selection) Split(ctx context.Context, in *plan.Input, g *plan.Graph) ([]
 	if sliced {
 		uncut = min(target, max(minSplitBytes, found.Bytes/manyFiles))
 	}
-	if sliced && g.HasLoops() && !g.HasCheckpoints() { // the fingerprints of checkpoints cover the splits
-		uncut = min(uncut, max(minLoopBytes, found.Bytes/manyFiles))
+	// The planner slices so small a source only where that can't show. The fingerprints of checkpoints cover the splits.
+	if sliced && g.HasLoops() && !g.HasCheckpoints() && plainBytes(files) <= minSplitBytes {
+		uncut = min(uncut, minLoopBytes)
 	}
 	if err := inspectAll(ctx, files, uncut); err != nil {
 		return nil, plan.Found{}, err
@@ -233,12 +234,16 @@ func (f *File) inspect(ctx context.Context, look bool) (err error) {
 	return nil
 }
 
-// targetBytes returns the intended size of a split.
-func targetBytes(files []File) int64 {
-	var total int64
+func plainBytes(files []File) (total int64) {
 	for i := range files {
 		total = plan.AddCapped(total, files[i].plainBytes())
 	}
+	return total
+}
+
+// targetBytes returns the intended size of a split.
+func targetBytes(files []File) int64 {
+	total := plainBytes(files)
 	return max(minSplitBytes, min(maxSplitBytes, total/WantedSplits), min(total/manySplits, hugeSplitBytes))
 }
 

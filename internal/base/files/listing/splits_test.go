@@ -143,6 +143,22 @@ func TestSmallFilesAreDivisibleForIterate(t *testing.T) {
 	}
 }
 
+// The planner would slice a larger source even where that shows in the parts or in the order.
+func TestLoopLeavesSmallFilesOfLargeSourceWhole(t *testing.T) {
+	dir := t.TempDir()
+	for _, name := range []string{"a.txt", "b.txt"} {
+		must(t, os.WriteFile(filepath.Join(dir, name), []byte(strings.Repeat("1 2 3\n", 500_000)), 0o666))
+	}
+	in := &plan.Input{Patterns: []string{dir}}
+	selection, err := Select(t.Context(), in, "", nil)
+	must(t, err)
+	splits, _, err := selection.Split(t.Context(), in, &plan.Graph{Nodes: []plan.Node{{Loop: new(plan.Loop)}}})
+	must(t, err)
+	if splits[0].Files[0].Divisible {
+		t.Error("the first file is divisible")
+	}
+}
+
 func TestSplitsOfSpecialFiles(t *testing.T) {
 	root := tree(t, "a.txt")
 	fifo := filepath.Join(root, "fifo")

@@ -98,8 +98,18 @@ func (sc *scaler) lengthenLoopTasks(stages []plan.Stage) {
 	}
 }
 
+// passesStateOn reports whether an output is the next state of a loop, and comes from the current one or from a join.
+// Even a small state then needs several partitions, because a lookup may multiply its records in the next round.
+func (sc *scaler) passesStateOn(root, out *plan.Node) bool {
+	if !out.Forwards() || !sc.reshapesLoop(out.ID) {
+		return false
+	}
+	_, isNext := plan.LoopEnds(sc.Graph)[out.ID]
+	return isNext && (root.Loop != nil || root.Order == plan.LosesOrder)
+}
+
 // feedsRounds reports whether the rounds of a loop that is reshaped read an output in the runs of its root: as their
-// state, or as a constant input.
+// state, or as a constant input. It is false unless these runs may be divided as suits the loop.
 func (sc *scaler) feedsRounds(root, out *plan.Node) bool {
-	return out.Forwards() && out.Checkpoint == nil && sc.reshapesLoop(root.ID)
+	return out.Forwards() && out.Checkpoint == nil && sc.reshapesLoop(root.ID) && sc.hidesDivision(root.ID)
 }

@@ -101,7 +101,8 @@ last | `
 		want  []int // the tasks of the first stages
 	}{
 		{"write out", 32 << 10, 100, []int{1, 1, 1}},
-		{"write out", 1 << 20, 50_000, []int{16, 2, 2}},
+		{"write out", 1 << 20, 50_000, []int{16, 2, 1}}, // the result is sorted by key
+		{"shuffle combine | write out", 1 << 20, 50_000, []int{16, 2, 2}},
 		{"checkpoint x | write out", 1 << 20, 50_000, []int{1, 1, 1}},
 	} {
 		j := withCheckpoints(jobOf(t, job+c.after))

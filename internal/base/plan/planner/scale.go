@@ -26,7 +26,8 @@ type Scale struct {
 	// Inner replaces Parts for runs that make no files, unless functions of the job follow. InnerCopies replaces Folding.Copies in both cases.
 	Inner       plan.Grain
 	InnerCopies int64
-	// Round replaces Parts and Inner for what each round of a loop reads. Even if that is small, it is read often.
+	// Round replaces Parts and Inner for what each round of a loop reads, unless the job could observe that: see
+	// exposure. Even if such an input is small, it is read often.
 	Round plan.Grain
 	// MinTaskBytes replaces Parts.MinBytes for the other slices and runs that make no files. Each file of a source counts FileBytes more than its size.
 	MinTaskBytes, FileBytes int64
@@ -54,7 +55,8 @@ type scaler struct {
 	beforePieces []bool
 	// beforeCheckpoint says by node whether it leads to a checkpoint.
 	beforeCheckpoint []bool
-	heads            []int // see plan.LoopHeads
+	heads            []int      // see plan.LoopHeads
+	exposed          []exposure // by node
 
 	joinOrders []*joinOrder          // which Graph has already
 	taskRules  map[int]plan.TaskRule // by stage, unless Rules.taskRule applies; divide sets it
@@ -71,6 +73,7 @@ func (r *Rules) newScaler(j Job, upstream []int64, stored []int) *scaler {
 		sc.beforeCheckpoint = leadsTo(j.Graph, func(n *plan.Node) bool { return n.Checkpoint != nil })
 		sc.beforePieces = leadsTo(j.Graph, func(n *plan.Node) bool { return n.Checkpoint != nil || n.Loop != nil })
 		sc.heads = plan.LoopHeads(j.Graph)
+		sc.exposed = sc.exposures()
 	}
 	return sc
 }
@@ -213,7 +216,7 @@ func (sc *scaler) coalesce(
 		rule.FewRuns = parts.Count
 	}
 	copies := scale.Folding.Copies
-	dividesRound := w.onlyFeedsRounds() || repeats && (small || n.Forwards())
+	dividesRound := w.onlyFeedsRounds() || repeats && (small || n.Forwards()) && sc.hidesDivision(s.Root)
 	switch {
 	case w.directories: // each file takes time, and a run may have only so many
 		rule.Runs.SingleBytes, rule.Runs.MinBytes = 0, scale.FileBytes

@@ -36,6 +36,8 @@ func (sc *scaler) addWork(w work, s *plan.Stage, shownTasks map[int]bool) work {
 			w.stores, w.files = true, true
 		case sc.feedsRounds(root, n):
 			w.stores, w.rounds = true, true
+		case sc.passesStateOn(root, n):
+			w.stores = true
 		case n.Forwards() || n.Optional():
 			w.stores, w.files, w.checkpoints = true, w.files || !n.Optional(), w.checkpoints || n.Checkpoint != nil
 		case n.Kind == plan.Exchange && slices.Contains(s.Outputs, id):
