@@ -13,6 +13,7 @@ import (
 	"fletch/engine/internal/operator/lookup"
 	"fletch/engine/internal/operator/optest"
 	"fletch/internal/base/data/batch"
+	_ "fletch/test/seed" // seeds rapid
 )
 
 // TestConcurrentReaders is for the race detector. The task's own goroutine opens the table together with others, and
