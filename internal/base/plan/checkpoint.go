@@ -79,7 +79,7 @@ var checkpointName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,39}$`)
 
 // HasCheckpoints reports whether the graph has a checkpoint.
 func (g *Graph) HasCheckpoints() bool {
-	return slices.ContainsFunc(g.Nodes, func(n Node) bool { return n.Checkpoint != nil })
+	return g.hasNode(func(n *Node) bool { return n.Checkpoint != nil })
 }
 
 // Resumable reports whether a job that fails keeps its checkpoint directory. One that has it only for its loops, unasked, does not.

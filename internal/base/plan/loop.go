@@ -21,7 +21,17 @@ const MaxRounds = 1_000_000
 
 // HasLoops reports whether the graph has a loop.
 func (g *Graph) HasLoops() bool {
-	return slices.ContainsFunc(g.Nodes, func(n Node) bool { return n.Loop != nil })
+	return g.hasNode(func(n *Node) bool { return n.Loop != nil })
+}
+
+// hasNode copies no node, because the listings of several sources set their nodes' Source concurrently.
+func (g *Graph) hasNode(is func(*Node) bool) bool {
+	for i := range g.Nodes {
+		if is(&g.Nodes[i]) {
+			return true
+		}
+	}
+	return false
 }
 
 // Forwards reports whether the node is an exchange that is partitioned ByInput.
