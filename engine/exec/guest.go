@@ -69,7 +69,10 @@ func (g *Guests) serve(c *coro.Coroutine, f func(*Task)) (err error) {
 		SideInput:  host.SideInputFor(c),
 		Sides:      host.Sides,
 		program:    g.program,
-		run:        run{stage: g.stage, root: g.stage.Root, op: g.node, row: -1},
+		stage:      g.stage,
+		root:       g.stage.Root,
+		op:         g.node,
+		row:        -1,
 	}
 	ended := false
 	defer func() {
