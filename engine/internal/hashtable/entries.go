@@ -2,6 +2,7 @@ package hashtable
 
 import (
 	"encoding/binary"
+	"iter"
 	"unsafe"
 
 	"fletch/internal/base/data/batch"
@@ -81,3 +82,15 @@ func (e *Entries) detach(keys []string, from slots, numbers []int32) {
 
 // Warm loads long keys into the processor's cache. They lie in the order of their arrival, so each is a cache miss: see Table.warm.
 func Warm(keys []string) { prefetchTexts(unsafe.SliceData(keys), len(keys)) }
+
+// Warmed returns keys a few at a time, with the index of the first one. It loads the next ones while these are used.
+func Warmed(keys []string) iter.Seq2[int, []string] {
+	return func(yield func(int, []string) bool) {
+		for from := 0; from < len(keys); from += warmKeys {
+			Warm(toWarm(keys, from))
+			if !yield(from, keys[from:min(from+warmKeys, len(keys))]) {
+				return
+			}
+		}
+	}
+}

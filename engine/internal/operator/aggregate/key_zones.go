@@ -171,7 +171,9 @@ func NewKeyDecoder(t *exec.Task, x *Keyed, zoned bool) *KeyDecoder {
 func (d *KeyDecoder) Decode(keys []string, accs []unsafe.Pointer, first unsafe.Pointer) {
 	results := d.keyed.Out.Values(first)
 	if d.zones == nil || !slices.ContainsFunc(accs[:len(keys)], d.hasZones) {
-		d.keyer.DecodeAll(keys, results.First, results.Stride)
+		for from, some := range hashtable.Warmed(keys) {
+			d.keyer.DecodeAll(some, results.At(from), results.Stride)
+		}
 		return
 	}
 	for i, key := range keys {
