@@ -93,7 +93,9 @@ func (c *column) read(p *columnBatch, n, most int) error {
 		}
 		c.row += int64(rows)
 		p.rows += rows
-		if n -= rows; got < want || len(p.Bytes) > most || p.viewed() || c.rep != nil && p.entries >= mostEntries {
+		n -= rows
+		isFull := got < want || len(p.Bytes) > most || c.rep != nil && p.entries >= mostEntries
+		if isFull || p.viewed() || p.hasLargeValues() {
 			n = 0 // what is left of the last row belongs to it
 			if most, err = c.more(p); err != nil {
 				return err

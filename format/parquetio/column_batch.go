@@ -41,6 +41,13 @@ type badValue struct {
 // size returns the bytes of the values and their levels.
 func (p *columnBatch) size() int { return p.Size() + len(p.def) + len(p.rep) }
 
+// hasLargeValues reports whether the batch should end with its page, because making room for the next one would cost
+// more than another batch does.
+func (p *columnBatch) hasLargeValues() bool {
+	const largeBytes = 1 << 10
+	return len(p.Bytes) >= max(minViewedPage, largeBytes*p.rows)
+}
+
 // addLevels adds the levels of n entries. They are nil if each has a value.
 func (p *columnBatch) addLevels(def []uint8, n int) {
 	if def == nil && p.def == nil {
