@@ -23,8 +23,10 @@ type denseAccs struct {
 }
 
 const (
-	// denseKeys is the least number of keys for an array. A table with fewer stays in the processor's cache.
+	// denseKeys is the least range of an array. A table with fewer keys stays in the processor's cache.
 	denseKeys = 8 << 10
+	// An array is considered from denseTrialKeys on. That is early, because the table's keys are written twice.
+	denseTrialKeys = 1 << 10
 	// An array has at most maxDenseBytes, and denseRecordBytes for each record so far: clearing it takes time, too.
 	maxDenseBytes    = 32 << 20
 	denseRecordBytes = 128
@@ -57,7 +59,7 @@ func (c *combiner) takeDense(recs layout.Values, n int) bool {
 
 // considersDense reports whether to try an array now. It does so each time that the records have doubled.
 func (c *combiner) considersDense() bool {
-	manyKeys := c.table.Len() >= denseKeys || c.benefit.bypassing > 0
+	manyKeys := c.table.Len() >= denseTrialKeys || c.benefit.bypassing > 0
 	if !manyKeys || c.benefit.all < 2*c.dense.tried {
 		return false
 	}
