@@ -295,7 +295,7 @@ func (r *run) runStage(partition int, open func() ([]exec.Source, error)) (err e
 			parts, ports[node] = append(parts, p), timedPort{p, r}
 		}
 		if blocks != nil && r.job.Program[node].Forwards() {
-			forward := &forwardPort{blocks: blocks, partition: uint32(partition % stage.OutputPartitions[i])}
+			forward := r.newForwardPort(node, partition, stage.OutputPartitions[i], blocks)
 			if r.saves(node) {
 				forward.piece = ports[node]
 			}

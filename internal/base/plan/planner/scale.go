@@ -222,6 +222,9 @@ func (sc *scaler) coalesce(
 		rule.Runs.SingleBytes, rule.Runs.MinBytes = 0, scale.FileBytes
 	case dividesRound && w.showsTasks: // each run is a task
 		rule.Runs = scale.Inner
+	case dividesRound && n.Forwards() && !w.showsCuts: // more runs would leave a slot with two tasks
+		rule.Runs = scale.Round
+		rule.Runs.Count, rule.FewRuns = sc.slots(), sc.slots()
 	case dividesRound:
 		rule.Runs = scale.Round
 	case small: // such a job has one part, in the order of its keys, unless its functions make much more
