@@ -31,6 +31,7 @@ type prober struct {
 
 	decoders []*batch.RowDecoder // of batches
 	decoded  unsafe.Pointer      // one of their records
+	views    []string            // see loadColumns
 	copied   unsafe.Pointer      // see copyOf; nil if no record that streams needs a copy
 
 	// Of the current vector:
@@ -151,6 +152,7 @@ func (p *prober) emitEach(v exec.Vector, numbers []int32, places []uint32) bool 
 		return p.emitDecoded(v, numbers, places)
 	}
 	for i, number := range numbers {
+		p.loadColumns(places, i)
 		if !p.emit(recs.At(int(number)), p.record(places[i]), v.Rows[number]) {
 			return false
 		}
@@ -165,6 +167,7 @@ func (p *prober) emitShared(v exec.Vector, numbers []int32, rows []uint32) bool 
 		if isLast := i+1 < len(numbers) && numbers[i+1] != number; !isLast {
 			streamed = p.copyOf(streamed)
 		}
+		p.loadColumns(rows, i)
 		if !p.emit(streamed, p.record(rows[i]), v.Rows[number]) {
 			return false
 		}
@@ -249,6 +252,21 @@ func (p *prober) loadTexts(rows []uint32) {
 		}
 		hashtable.Warm(texts[:len(rows)])
 	}
+}
+
+// loadColumns is load for a table that has batches. It precedes the decoding of each of the rows, and loads a few at a
+// time, because a row has many cache lines.
+func (p *prober) loadColumns(rows []uint32, next int) {
+	const step = 16
+	if p.places == nil || next%step != 0 {
+		return
+	}
+	p.views = p.views[:0]
+	for _, row := range rows[next:min(next+step, len(rows))] {
+		id := p.places[row]
+		p.views = p.locators[id.record].Append(p.views, int(id.row), int(id.row)+1)
+	}
+	hashtable.Warm(p.views)
 }
 
 // record returns a record of the table. It is valid until the next call.

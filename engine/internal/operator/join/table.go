@@ -32,9 +32,10 @@ type joinTable struct {
 	members []uint32 // the rows by group; nil if that is their order
 
 	// The records are in one of these, unless only their keys matter. A function may change a list, so each pair decodes lists again.
-	recs    layout.Values
-	batches []arrow.Record
-	places  []tableRow // by row, in batches
+	recs     layout.Values
+	batches  []arrow.Record
+	locators []batch.Locator // of batches
+	places   []tableRow      // by row, in batches
 
 	sets []*keyset.Set // by part of the key, as far as there are any: see keyed.Side.Parts
 }
@@ -75,5 +76,5 @@ func indexBytes(rows int64) int64 { return int64(hashtable.SlotsFor(rows+exec.Ve
 
 func (t *joinTable) release() {
 	exec.ReleaseAll(t.batches)
-	t.batches = nil
+	t.batches, t.locators = nil, nil
 }

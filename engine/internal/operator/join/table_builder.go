@@ -173,6 +173,7 @@ func (p *tablePart) read(t *exec.Task) error {
 		if p.places != nil {
 			rec.Retain()
 			p.batches = append(p.batches, rec)
+			p.locators = append(p.locators, batch.NewLocator(rec))
 		}
 		_, err := exec.BatchVectors(t, typ, d, rec, scratch, p.add)
 		return err

@@ -11,6 +11,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/internal/base/data/layout"
+	"fletch/internal/base/data/slab"
 )
 
 // nest builds array data with children. It takes ownership of the buffers and of the children.
@@ -280,7 +281,11 @@ func (c listColumn) appender(mem memory.Allocator) appender {
 }
 
 func (c listColumn) reader() reader {
-	return &listReader{column: c, element: c.element.column.reader()}
+	r := &listReader{column: c, element: c.element.column.reader()}
+	if _, ok := c.element.column.(fixedWidth); ok {
+		r.numbers = slab.New(layout.Of(c.slice.Elem()), true)
+	}
+	return r
 }
 
 // sliceHeader is any slice as the runtime lays it out.
@@ -340,8 +345,17 @@ func (a *listAppender) take(n int) *array.Data {
 type listReader struct {
 	column  listColumn
 	element reader
+	numbers *slab.Slab // for elements that are numbers; nil for others, whose strings would keep earlier batches alive
 	offsets []int32
 	valid   validity
+}
+
+// allocate returns the memory for n elements.
+func (r *listReader) allocate(n int) unsafe.Pointer {
+	if r.numbers != nil {
+		return r.numbers.Take(n)
+	}
+	return reflect.MakeSlice(r.column.slice, n, n).UnsafePointer()
 }
 
 func (r *listReader) reset(arr arrow.Array) {
@@ -353,8 +367,7 @@ func (r *listReader) reset(arr arrow.Array) {
 // read decodes the elements of all n lists into one backing array and gives each list its part.
 func (r *listReader) read(base unsafe.Pointer, stride uintptr, from, n int) {
 	first, last := int(r.offsets[from]), int(r.offsets[from+n])
-	backing := reflect.MakeSlice(r.column.slice, last-first, last-first)
-	elements, size := backing.UnsafePointer(), r.column.slice.Elem().Size()
+	elements, size := r.allocate(last-first), r.column.slice.Elem().Size()
 	if last > first {
 		r.element.read(elements, size, first, last-first)
 	}
