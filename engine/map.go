@@ -39,9 +39,16 @@ func isolated[T, R any](f func(T) R) func(T) R {
 	return clone.Argument(f)
 }
 
-// Map applies f to each record and returns the results.
+// Map applies f to each record and returns the results. If f is slow, a task also calls it on cores that are idle.
 func Map[T, U any](in Dataset[T], f func(T) U) Dataset[U] {
-	return Dataset[U]{d: in.d.mapTo("Map", reflect.TypeFor[U](), exec.Mapping(f), f != nil)}
+	return Dataset[U]{d: in.d.mapOnAllCores("Map", reflect.TypeFor[U](), exec.Mapping(f), f != nil)}
+}
+
+func (in dataset) mapOnAllCores(name string, typ reflect.Type, f exec.Mapper, isGiven bool) dataset {
+	link := func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
+		return exec.ParallelMap(t, out.node, in.typ, out.typ, f, to).InAnyOrder(to)
+	}
+	return in.narrow(name, typ, plan.KeepsOrder, given(isGiven), link).calling(exec.Returned)
 }
 
 func (in dataset) mapTo(name string, typ reflect.Type, f exec.Mapper, isGiven bool) dataset {
@@ -121,7 +128,7 @@ func Values[K, V any](in Dataset[KV[K, V]]) Dataset[V] {
 // MapValues applies f to the value of each record, and keeps its key.
 func MapValues[K, V, W any](in Dataset[KV[K, V]], f func(V) W) Dataset[KV[K, W]] {
 	each := exec.Mapping(func(kv KV[K, V]) KV[K, W] { return KV[K, W]{Key: kv.Key, Value: f(kv.Value)} })
-	return Dataset[KV[K, W]]{d: in.d.mapTo("MapValues", reflect.TypeFor[KV[K, W]](), each, f != nil)}
+	return Dataset[KV[K, W]]{d: in.d.mapOnAllCores("MapValues", reflect.TypeFor[KV[K, W]](), each, f != nil)}
 }
 
 // MapBatches calls f with Arrow batches of the records, and returns the rows of the batches that f returns. Use it for vectorised code. The

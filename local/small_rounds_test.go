@@ -97,6 +97,28 @@ func TestSmallResultOfLoopKeepsItsOrder(t *testing.T) {
 	}
 }
 
+// TestSortedStateIsShared has a state that one task writes in each round, because the result must be sorted.
+func TestSortedStateIsShared(t *testing.T) {
+	const rounds, cores = 5, 3
+	keepsFirst := func(first, _ int64) int64 { return first }
+	last := engine.Repeat(numberedPairs(t, engine.NewJob("shared")), rounds, func(state engine.Dataset[pair]) engine.Dataset[pair] {
+		halves := engine.Map(state, func(p pair) pair { return engine.Pair(p.Key%(stateKeys/2), p.Value) })
+		return engine.Reduce(halves, keepsFirst)
+	})
+	got, job, err := local.CollectReport(t.Context(), last, local.Config{Parallelism: cores, MemoryBytes: 1 << 30})
+	if err != nil || len(got) != stateKeys/2 {
+		t.Fatalf("%d records: %v", len(got), err)
+	}
+	for i, p := range got {
+		if p != engine.Pair(int64(i), int64(i)) {
+			t.Fatalf("record %d is %v", i, p)
+		}
+	}
+	if mapping, reducing := job.Stages[1].Attempts, job.Stages[2].Attempts; mapping != rounds*cores || reducing != rounds {
+		t.Errorf("the rounds have %v map tasks and %v reduce tasks", mapping, reducing)
+	}
+}
+
 // TestBroadcastStateIsSorted has a loop whose order only Broadcast can observe.
 func TestBroadcastStateIsSorted(t *testing.T) {
 	job := engine.NewJob("order")

@@ -36,8 +36,7 @@ type Spec struct {
 // methods may be called from any goroutine.
 type Coroutine struct {
 	scheduler *Scheduler
-	name      string
-	labels    context.Context //nolint:containedctx // see Spec
+	spec      Spec // its Labels are not nil
 	queue     *stageQueue
 	entry     func(*Coroutine) error
 	flag      atomic.Bool
@@ -65,7 +64,8 @@ type Coroutine struct {
 // Spawn creates a coroutine and makes it ready. It may be called from any goroutine, at any time. If the context of Run has ended, the
 // coroutine is done at once, with the error ErrStopped.
 func (s *Scheduler) Spawn(spec Spec, entry func(*Coroutine) error) *Coroutine {
-	c := &Coroutine{scheduler: s, name: spec.Name, labels: cmp.Or(spec.Labels, context.Background()), entry: entry, done: make(chan struct{})}
+	spec.Labels = cmp.Or(spec.Labels, context.Background())
+	c := &Coroutine{scheduler: s, spec: spec, entry: entry, done: make(chan struct{})}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.mu.phase >= draining {
@@ -80,6 +80,13 @@ func (s *Scheduler) Spawn(spec Spec, entry func(*Coroutine) error) *Coroutine {
 	s.mu.queue.push(c, false)
 	s.mu.work.Signal()
 	return c
+}
+
+// Spawn creates a coroutine with the same name and place in the order as c. It is not cancelled together with c.
+func (c *Coroutine) Spawn(labels context.Context, entry func(*Coroutine) error) *Coroutine {
+	spec := c.spec
+	spec.Labels = labels
+	return c.scheduler.Spawn(spec, entry)
 }
 
 // Done is closed when the coroutine has ended.
@@ -194,7 +201,7 @@ func (c *Coroutine) resume() bool {
 // body is the iterator on which the coroutine runs.
 func (c *Coroutine) body(yield func(struct{}) bool) {
 	c.yield = yield
-	pprof.SetGoroutineLabels(c.labels)
+	pprof.SetGoroutineLabels(c.spec.Labels)
 	returned := false
 	defer recoverInto(&returned, &c.err)
 	c.err = c.entry(c)
@@ -202,7 +209,7 @@ func (c *Coroutine) body(yield func(struct{}) bool) {
 }
 
 // Name returns the name that Spec gave it.
-func (c *Coroutine) Name() string { return c.name }
+func (c *Coroutine) Name() string { return c.spec.Name }
 
 // Scheduler returns the scheduler that spawned it.
 func (c *Coroutine) Scheduler() *Scheduler { return c.scheduler }

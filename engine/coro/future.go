@@ -48,7 +48,7 @@ func (f *Future[T]) call(fn func() (T, error)) {
 // scheduler ends before. The future then fails with ErrStopped.
 func Go[T any](c *Coroutine, fn func() (T, error)) *Future[T] {
 	f := new(Future[T])
-	made := &call{name: c.name, labels: c.labels}
+	made := &call{name: c.spec.Name, labels: c.spec.Labels}
 	f.gate.call = made
 	made.run = func(refused error) {
 		if refused != nil {

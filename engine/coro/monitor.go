@@ -64,7 +64,7 @@ func (s *Scheduler) checkRunners() (sleep time.Duration, reports []report) {
 		case running < blockedAfter:
 			sleep = min(sleep, blockedAfter-running)
 		default:
-			reports = append(reports, report{name: r.current.name, running: running})
+			reports = append(reports, report{name: r.current.spec.Name, running: running})
 			s.mu.runners[i] = s.replaceLocked(r, now)
 		}
 	}

@@ -148,7 +148,7 @@ func (s *Scheduler) end() (stuck []string) {
 	s.mu.Lock()
 	s.mu.phase = ended
 	for _, c := range s.mu.live {
-		stuck = append(stuck, fmt.Sprintf("%s (%s)", c.name, c.state))
+		stuck = append(stuck, fmt.Sprintf("%s (%s)", c.spec.Name, c.state))
 	}
 	for call := range s.mu.calls.running {
 		if !call.returned.Load() {

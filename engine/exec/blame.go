@@ -133,22 +133,41 @@ func (t *Task) recovered(value any, ended bool) error {
 	if t.aborted != nil {
 		return t.verified(t.aborted)
 	}
+	if value == nil && ended {
+		return nil
+	}
+	return t.verified(t.blameCrash(t.crashOf(value)))
+}
+
+// crash says why the job's code has not returned.
+type crash struct {
+	err      error
+	stack    []byte
+	ofRecord bool // the current record may be the cause
+}
+
+// crashOf takes the value of recover. Only the deferred function that has recovered it may call crashOf.
+func (t *Task) crashOf(value any) crash {
 	switch v := value.(type) {
 	case nil:
-		if ended {
-			return nil
-		}
-		return t.Blame(ErrGoexit, nil)
+		return crash{err: ErrGoexit}
 	case memoryFault:
-		return t.Blame(ErrorOfPanic(v), debug.Stack())
+		return crash{err: ErrorOfPanic(v), stack: debug.Stack()}
 	case *batch.ValueError:
-		return t.verified(t.BlameFunction(v, nil))
-	default:
-		if t.Search != nil && t.Search.Count >= shownFailed { // a stack would take most of the search's time
-			return t.verified(t.BlameFunction(&PanicError{v}, nil))
-		}
-		return t.verified(t.BlameFunction(&PanicError{v}, debug.Stack()))
+		return crash{err: v, ofRecord: true}
 	}
+	c := crash{err: &PanicError{value}, ofRecord: true}
+	if t.Search == nil || t.Search.Count < shownFailed { // more stacks would take most of the search's time
+		c.stack = debug.Stack()
+	}
+	return c
+}
+
+func (t *Task) blameCrash(c crash) error {
+	if c.ofRecord {
+		return t.BlameFunction(c.err, c.stack)
+	}
+	return t.Blame(c.err, c.stack)
 }
 
 // verified returns the error of an Indirect source instead of the failure of a function that it may have caused. So the file is not

@@ -28,6 +28,7 @@ func (t *Task) takeSamples() {
 		t.nanosByNode = map[int]int64{}
 	}
 	t.nanosByNode[t.labelledNode] += t.Coroutine.TakeSamples().Nanoseconds()
+	t.samplings++
 }
 
 // OperatorTimes returns an estimate of how long each operator has taken in the task's runs, in the order of the nodes.

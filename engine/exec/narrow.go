@@ -71,16 +71,19 @@ func Keying[K, T any](key func(T) K) Mapper {
 // Map returns the stream that feeds a function's result for each record to another stream.
 func Map(t *Task, node int, from, typ *Type, f Mapper, to Stream) Stream {
 	out := NewOutput(t, node, typ, to)
-	return Stream{Consume: func(v Vector) bool {
-		t.op = node
-		for at := 0; at < len(v.Rows); {
-			at += out.addMapped(f, v.cut(from, at, min(at+out.most, len(v.Rows))))
-			if (!out.waits() || at == len(v.Rows)) && !out.Flush() {
-				return false
-			}
+	return Stream{Consume: func(v Vector) bool { return out.passMapped(f, from, v) }}
+}
+
+// passMapped passes on the results of a function for a vector. It returns false if no more are wanted.
+func (o *Output) passMapped(f Mapper, from *Type, v Vector) bool {
+	o.task.op = o.node
+	for at := 0; at < len(v.Rows); {
+		at += o.addMapped(f, v.cut(from, at, min(at+o.most, len(v.Rows))))
+		if (!o.waits() || at == len(v.Rows)) && !o.Flush() {
+			return false
 		}
-		return true
-	}}
+	}
+	return true
 }
 
 // Project is Map for a function that changes nothing, and whose results point only to what its records point to. These
@@ -137,17 +140,24 @@ func Selecting[T any](keep func(T) bool) Selector {
 func Filter(t *Task, node int, typ *Type, keep Selector, to Stream) Stream {
 	out := NewOutput(t, node, typ, to)
 	out.extents = nil
+	// The function gets such a record by value. It can't make that refer to memory which it uses again.
+	keepsMemory := typ.lists != nil
+	if keepsMemory {
+		out.most = out.recs.rows
+	}
+	owns := !t.Borrows(node, typ)
 	return Stream{Wants: to.Wants, EarlyFilter: newEarlyFilter(t, out, to), Consume: func(v Vector) bool {
 		t.op = node
 		for at := 0; at < len(v.Rows); at += out.most {
-			kept := keep(t, v.cut(typ, at, min(at+out.most, len(v.Rows))), out.Next(), out.rows[out.n:])
-			out.n += kept
-			isWaiting := out.n > 0 && (kept == 0 || out.waits())
-			if !isWaiting && !out.Flush() {
+			out.n = keep(t, v.cut(typ, at, min(at+out.most, len(v.Rows))), out.Next(), out.rows[:])
+			if keepsMemory && (owns || v.Owned) {
+				out.owned = out.n
+			}
+			if !out.Flush() {
 				return false
 			}
 		}
-		return out.n == 0 || out.Flush()
+		return true
 	}}
 }
 

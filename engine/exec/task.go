@@ -144,6 +144,7 @@ type Task struct {
 
 	metrics                plan.Metrics
 	nanosByNode            map[int]int64 // see OperatorTimes
+	samplings              int64         // counts its changes
 	frequent               []plan.Frequent
 	folded                 []*plan.Folded
 	ticks                  int64              // finished so far

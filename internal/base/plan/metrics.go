@@ -1,5 +1,7 @@
 package plan
 
+import "time"
+
 // Metrics counts what an attempt did.
 type Metrics struct {
 	RowsIn       int64 `json:"rows_in"`
@@ -52,6 +54,9 @@ func (m *Metrics) addTimes(o *Metrics, sign int64) {
 	m.Records += sign * o.Records
 	m.Calls.addTimes(o.Calls, sign)
 }
+
+// SlowCall is the mean time of a call from which a Map uses idle cores. Starting a coroutine takes a small part of it.
+const SlowCall = 100 * time.Microsecond
 
 // OperatorTime is an estimate of how long an operator has taken in one attempt, without the attempt's pauses. It includes
 // the operator's functions, its reading and its writing.

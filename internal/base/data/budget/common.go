@@ -27,6 +27,13 @@ func (p *Pool) HasRoomForCaches() bool {
 // Cores returns how many attempts can work on common memory at a time.
 func (p *Pool) Cores() int { return p.cores }
 
+// CoresPerShare returns how many cores there are for each share that has a seat, if that many seats exist.
+func (p *Pool) CoresPerShare() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return int(min(int64(p.cores), p.seatsLocked()) / max(p.mu.shares, 1))
+}
+
 // A quarter of the limit may be taken in common, and an eighth by caches.
 const (
 	commonPart = 4

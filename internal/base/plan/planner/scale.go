@@ -217,12 +217,15 @@ func (sc *scaler) coalesce(
 	}
 	copies := scale.Folding.Copies
 	dividesRound := w.onlyFeedsRounds() || repeats && (small || n.Forwards()) && sc.hidesDivision(s.Root)
+	// What a loop has made of a small input need not be small.
+	mayBeDivided := repeats || small && sc.reshapesLoop(s.Root)
+	followsSlots := mayBeDivided && n.Forwards() && !w.showsCuts && sc.hidesDivision(s.Root)
 	switch {
 	case w.directories: // each file takes time, and a run may have only so many
 		rule.Runs.SingleBytes, rule.Runs.MinBytes = 0, scale.FileBytes
 	case dividesRound && w.showsTasks: // each run is a task
 		rule.Runs = scale.Inner
-	case dividesRound && n.Forwards() && !w.showsCuts: // more runs would leave a slot with two tasks
+	case followsSlots: // more runs would leave a slot with two tasks
 		rule.Runs = scale.Round
 		rule.Runs.Count, rule.FewRuns = sc.slots(), sc.slots()
 	case dividesRound:

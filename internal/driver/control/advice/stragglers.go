@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"fletch/internal/base/plan"
 	"fletch/internal/base/text/units"
 	"fletch/internal/driver/control/journal"
 	"fletch/report"
@@ -31,7 +32,7 @@ func (a *analysis) stragglers(outage bool) (list []*report.Advice) {
 			list = append(list, a.fewFiles(f, cores))
 			continue
 		}
-		if a.usesLocalPool(f) {
+		if a.usesLocalPool(f) || a.mapsOnAllCores(f) {
 			continue
 		}
 		cause := cmp.Or(a.oneFile(f, cores), a.oneKey(f), unevenInput(f))
@@ -49,6 +50,18 @@ func (a *analysis) stragglers(outage bool) (list []*report.Advice) {
 func (a *analysis) usesLocalPool(f *figures) bool {
 	return f.slowest != nil && f.slowest.worker == "" &&
 		slices.ContainsFunc(f.Operators, func(id int) bool { return strings.HasPrefix(a.operators[id].Op, "arrowio.Pipe") })
+}
+
+// mapsOnAllCores reports whether a stage runs in one process, and spends its time in a slow Map of its source's
+// records. A single task then keeps all cores busy.
+func (a *analysis) mapsOnAllCores(f *figures) bool {
+	busy := a.busyOperators(f)
+	if len(busy) == 0 || f.slowest == nil || f.slowest.worker != "" {
+		return false
+	}
+	getsWholeVectors := f.root.Kind == "source" && slices.Index(f.Operators, busy[0].ID) == 1
+	isSlow := f.sum.work >= float64(plan.SlowCall.Microseconds()*f.sum.rowsIn)
+	return busy[0].Op == "Map" && getsWholeVectors && isSlow && f.sum.rowsIn > 4*int64(f.plan.Tasks)
 }
 
 // fewFiles finds such a stage that leaves cores idle.

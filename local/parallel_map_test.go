@@ -1,0 +1,115 @@
+package local_test
+
+import (
+	"fmt"
+	"runtime"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"fletch/engine"
+	"fletch/local"
+)
+
+// slowRecords are few enough for one task.
+const slowRecords = 2000
+
+// overlap watches the calls of a function, which it makes slow until two of them run at a time.
+type overlap struct {
+	running atomic.Int32
+	seen    atomic.Bool
+}
+
+func (o *overlap) work() {
+	if o.running.Add(1) > 1 {
+		o.seen.Store(true)
+	}
+	defer o.running.Add(-1)
+	const callTime = 2 * time.Millisecond
+	for began := time.Now(); time.Since(began) < callTime && !o.seen.Load(); {
+		runtime.Gosched()
+	}
+}
+
+func slowMap[U any](o *overlap, records int64, f func(int64) U) engine.Dataset[U] {
+	return engine.Map(engine.Range(engine.NewJob("slow"), 0, records), func(n int64) U {
+		o.work()
+		return f(n)
+	})
+}
+
+var threeCores = local.Config{Parallelism: 3, MemoryBytes: 1 << 30}
+
+func TestSlowMapUsesIdleCores(t *testing.T) {
+	var o overlap
+	squares := slowMap(&o, slowRecords, func(n int64) map[int64][]int64 { return map[int64][]int64{n: {n * n}} })
+	got, err := local.CollectWith(t.Context(), squares, threeCores)
+	if err != nil || len(got) != slowRecords || !o.seen.Load() {
+		t.Fatalf("%d records, calls overlap: %v, error %v", len(got), o.seen.Load(), err)
+	}
+	for i, square := range got {
+		if n := int64(i); !slices.Equal(square[n], []int64{n * n}) {
+			t.Fatalf("record %d is %v", i, square)
+		}
+	}
+}
+
+func TestSlowMapKeepsToParallelism(t *testing.T) {
+	var o overlap
+	got, err := local.CollectWith(t.Context(), slowMap(&o, 200, func(n int64) int64 { return n }), local.Config{Parallelism: 1})
+	if err != nil || len(got) != 200 || o.seen.Load() {
+		t.Errorf("%d records, calls overlap: %v, error %v", len(got), o.seen.Load(), err)
+	}
+}
+
+// firstInParallel returns a function that calls fail for one record, whose call is among those of other cores.
+func firstInParallel(o *overlap, failed *atomic.Int64, fail func()) func(int64) int64 {
+	return func(n int64) int64 {
+		if o.seen.Load() && failed.CompareAndSwap(0, n) || n > 0 && failed.Load() == n {
+			fail()
+		}
+		return n
+	}
+}
+
+func TestSlowMapNamesTheRecordThatFails(t *testing.T) {
+	for want, fail := range map[string]func(){
+		"panic: no route": func() { panic("no route") },
+		"runtime.Goexit":  runtime.Goexit,
+	} {
+		var o overlap
+		var failed atomic.Int64
+		_, err := local.CollectWith(t.Context(), slowMap(&o, slowRecords, firstInParallel(&o, &failed, fail)), threeCores)
+		record := fmt.Sprintf("(%d)", failed.Load())
+		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), record) {
+			t.Errorf("the error lacks %q or the record %s: %v", want, record, err)
+		}
+		if running := o.running.Load(); running != 0 {
+			t.Errorf("%d calls are still running", running)
+		}
+	}
+}
+
+func TestSlowMapQuarantines(t *testing.T) {
+	var o overlap
+	var failed atomic.Int64
+	config := threeCores
+	config.MaxFailedRecords = 1
+	records := slowMap(&o, slowRecords, firstInParallel(&o, &failed, func() { panic("no route") }))
+	got, err := local.CollectWith(t.Context(), records, config)
+	if err != nil || len(got) != slowRecords-1 || !slices.IsSorted(got) || slices.Contains(got, failed.Load()) {
+		t.Errorf("%d records after record %d has failed: %v", len(got), failed.Load(), err)
+	}
+}
+
+func TestSlowMapEndsAtLimit(t *testing.T) {
+	const limit = 300
+	var o overlap
+	lists := slowMap(&o, slowRecords, func(n int64) *int64 { return &n })
+	got, err := local.CollectWith(t.Context(), engine.Limit(lists, limit), threeCores)
+	if err != nil || len(got) != limit || *got[limit-1] != limit-1 || o.running.Load() != 0 {
+		t.Errorf("%d records, and %d calls are running: %v", len(got), o.running.Load(), err)
+	}
+}
