@@ -104,6 +104,18 @@ func TestSlowMapQuarantines(t *testing.T) {
 	}
 }
 
+// TestLimitSparesTheSameRecords has a function that fails on a record of the first vector, far beyond the limit.
+func TestLimitSparesTheSameRecords(t *testing.T) {
+	const limit = 100
+	for _, cores := range []int{1, 3} {
+		numbers := slowMap(new(overlap), slowRecords, func(n int64) int64 { return limit / (n - 2*limit) })
+		got, err := local.CollectWith(t.Context(), engine.Limit(numbers, limit), local.Config{Parallelism: cores})
+		if err != nil || len(got) != limit {
+			t.Errorf("%d cores: %d records: %v", cores, len(got), err)
+		}
+	}
+}
+
 func TestSlowMapEndsAtLimit(t *testing.T) {
 	const limit = 300
 	var o overlap

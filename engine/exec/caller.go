@@ -9,8 +9,10 @@ import (
 // InRun reports whether the calling goroutine is within Program.Run, and so may suspend its task's coroutine.
 func InRun() bool { return calledBy("fletch/engine/exec.Program.Run") }
 
-// InTask is like InRun, but is also true within Program.Guard.
-func InTask() bool { return calledBy("fletch/engine/exec.Program.") }
+// InTask is like InRun, but is also true within Program.Guard, and in the calls of a ParallelMap.
+func InTask() bool {
+	return calledBy("fletch/engine/exec.Program.") || calledBy("fletch/engine/exec.(*mapCall).run")
+}
 
 // OnCoroutine reports whether the calling goroutine is that of a coroutine, and not one that the job's code has started.
 func OnCoroutine() bool { return calledBy("fletch/engine/coro.(*Coroutine).body") }

@@ -16,7 +16,10 @@ const (
 	// A function is slow if it has taken slowTotal, and plan.SlowCall for each record.
 	slowTotal = 100 * time.Millisecond
 	// callsPerCore is how many calls may have begun for each core. Their results wait for those of earlier records.
+	// A core has only one after a large result, as nothing counts these, and after a heavyCall, because the scheduler
+	// replaces the runners of long ones.
 	callsPerCore = 4
+	heavyCall    = 250 * time.Millisecond
 )
 
 // ParallelMap is Map for a function that needs nothing of its task. The planner divides work by bytes, so a small input
@@ -41,34 +44,37 @@ type parallelMap struct {
 	nanosBefore int64 // that earlier runs of the task have spent in the node
 	samplings   int64 // those of the task, when the function was last judged
 	slow        bool
+	isHeavy     bool // see callsPerCore
 }
 
 // mapCall is the function's call for one record.
 type mapCall struct {
-	claimed atomic.Bool // by its coroutine, or by a task that no longer wants it
+	record  Vector
+	claimed atomic.Bool // by its coroutine or by the task, whichever comes first
 	ended   coro.Future[struct{}]
 
 	// These are set before ended is completed.
 	result unsafe.Pointer
+	took   time.Duration
 	crash  *crash
 }
 
-// consume judges the function after each vector. It cuts the first ones, because each may take seconds.
+// consume judges the function after each vector. It cuts the first ones, because each may take seconds. The cuts decide
+// which records a Limit spares the function, so they don't depend on the cores.
 func (m *parallelMap) consume(v Vector) bool {
-	for at := 0; at < len(v.Rows); {
-		rest := v.cut(m.from, at, len(v.Rows))
-		if cores := m.cores(); cores > 1 && len(rest.Rows) > 1 {
-			m.records += int64(len(rest.Rows))
-			return m.mapOn(cores, rest)
-		}
-		n := int(min(int64(len(rest.Rows)), max(m.records, 1)))
-		if !m.out.passMapped(m.f, m.from, rest.cut(m.from, 0, n)) {
-			return false
+	more := true
+	for at := 0; more && at < len(v.Rows); {
+		n := int(min(int64(len(v.Rows)-at), max(m.records, 1)))
+		some := v.cut(m.from, at, at+n)
+		if cores := m.cores(); cores > 1 && n > 1 {
+			more = m.mapOn(cores, some)
+		} else {
+			more = m.out.passMapped(m.f, m.from, some)
 		}
 		m.records += int64(n)
 		at += n
 	}
-	return true
+	return more
 }
 
 // cores returns how many cores the next calls should use.
@@ -91,15 +97,21 @@ func (m *parallelMap) mapOn(cores int, v Vector) bool {
 	t := m.task
 	var calls []*mapCall // of the records from the current one on
 	defer func() { m.stop(calls) }()
+	window := cores
 	for i, row := range v.Rows {
-		for next := i + len(calls); next < len(v.Rows) && len(calls) < callsPerCore*cores; next++ {
+		for next := i + len(calls); next < len(v.Rows) && len(calls) < window; next++ {
 			calls = append(calls, m.begin(v.cut(m.from, next, next+1)))
 		}
 		t.Advance()
 		t.op, t.row = m.node, int(row)
-		result := m.await(calls[0])
+		c := calls[0]
 		calls[0], calls = nil, calls[1:]
-		if !m.out.Add(result, row) {
+		m.finish(c)
+		m.isHeavy = m.isHeavy || c.took > heavyCall || m.out.typ.Sizer.Of(c.result) > VectorBytes
+		if window = callsPerCore * cores; m.isHeavy {
+			window = cores
+		}
+		if !m.out.Add(c.result, row) {
 			return false
 		}
 	}
@@ -109,17 +121,26 @@ func (m *parallelMap) mapOn(cores int, v Vector) bool {
 // begin starts the call for a record.
 func (m *parallelMap) begin(one Vector) *mapCall {
 	t := m.task
-	c := &mapCall{result: m.out.typ.Make(1).First}
+	c := &mapCall{record: one, result: m.out.typ.Make(1).First}
 	t.Coroutine.Spawn(cmp.Or(t.labels[m.node], t.Context), func(own *coro.Coroutine) error {
-		if c.claimed.CompareAndSwap(false, true) {
-			c.run(&Task{Coroutine: own, Progress: t.Progress}, m.f, one)
+		if c.claim() {
+			c.runAside(&Task{Coroutine: own, Progress: t.Progress}, m.f)
 		}
 		return nil
 	})
 	return c
 }
 
-func (c *mapCall) run(t *Task, f Mapper, one Vector) {
+func (c *mapCall) claim() bool { return c.claimed.CompareAndSwap(false, true) }
+
+func (c *mapCall) run(t *Task, f Mapper) {
+	began := time.Now()
+	f(t, c.record, c.result, nil)
+	c.took = time.Since(began)
+}
+
+// runAside is run for the call's own coroutine.
+func (c *mapCall) runAside(t *Task, f Mapper) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	returned := false
 	defer func() {
@@ -128,26 +149,28 @@ func (c *mapCall) run(t *Task, f Mapper, one Vector) {
 		}
 		c.ended.Complete(struct{}{}, nil)
 	}()
-	f(t, one, c.result, nil)
+	c.run(t, f)
 	returned = true
 }
 
-// await returns the result of the current record's call, or fails the run as that call would have.
-func (m *parallelMap) await(c *mapCall) unsafe.Pointer {
+// finish completes the current record's call, or fails the run as that call would have. If the call still waits for a
+// core, the task makes it. So the task never seems stuck while other work has all cores.
+func (m *parallelMap) finish(c *mapCall) {
 	t := m.task
-	t.PublishTicks() // a new quantum begins afterwards, and may never be used up
-	_, err := coro.Await(t.Coroutine, &c.ended)
-	t.AbortOn(err)
+	if c.claim() {
+		c.run(t, m.f)
+		return
+	}
+	t.PublishTicks()                 // a new quantum begins afterwards, and may never be used up
+	coro.Join(t.Coroutine, &c.ended) //nolint:errcheck // it has no error
 	if c.crash != nil {
 		t.AbortOn(t.blameCrash(*c.crash))
 	}
-	return c.result
 }
 
 // stop drops the calls that have not begun, and waits for the others.
 func (m *parallelMap) stop(calls []*mapCall) {
-	begun := slices.DeleteFunc(calls, func(c *mapCall) bool { return c.claimed.CompareAndSwap(false, true) })
-	for _, c := range begun {
+	for _, c := range slices.DeleteFunc(calls, (*mapCall).claim) {
 		coro.Join(m.task.Coroutine, &c.ended) //nolint:errcheck // it has no error
 	}
 }

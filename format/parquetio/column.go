@@ -95,7 +95,7 @@ func (c *column) read(p *columnBatch, n, most int) error {
 		p.rows += rows
 		n -= rows
 		isFull := got < want || len(p.Bytes) > most || c.rep != nil && p.entries >= mostEntries
-		if isFull || p.viewed() || p.hasLargeValues() {
+		if isFull || p.viewed() || c.rep == nil && p.hasLargeValues() {
 			n = 0 // what is left of the last row belongs to it
 			if most, err = c.more(p); err != nil {
 				return err

@@ -51,7 +51,8 @@ func (j *Job) checksOf(stage *plan.Stage) []checks.Check {
 func (r *run) beginChecksums(stage *plan.Stage) {
 	r.task.Summers = nil
 	for _, c := range r.job.checksOf(stage) {
-		// In a loop, the readers of a task that runs again start over. That is rare, and costs less than hashing each round.
+		// In a loop, the readers of a task that runs again repeat one round, or all that follows the last one.
+		// That is rare, and costs less than hashing each round.
 		guardsRerun := !c.Fork && !r.job.OneProcess && stage.Loop == 0
 		if r.task.Search != nil || !c.Stored && !c.Compared && !guardsRerun {
 			continue

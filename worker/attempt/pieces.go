@@ -13,6 +13,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/coro"
+	"fletch/engine/exec"
 	"fletch/internal/base/plan"
 	"fletch/internal/base/plan/planner"
 	"fletch/internal/driver/commit/checkpoint"
@@ -199,6 +200,26 @@ func (p *piece) discard() error {
 		}
 	}
 	return p.writer.Discard()
+}
+
+// forwardPort passes batches on to one partition of an exchange, and to a piece if that is not nil.
+type forwardPort struct {
+	blocks    exec.Port
+	piece     exec.Port
+	partition uint32
+	parts     []uint32
+}
+
+func (p *forwardPort) Write(rec arrow.Record, _ []uint32) error {
+	for len(p.parts) < int(rec.NumRows()) {
+		p.parts = append(p.parts, p.partition)
+	}
+	if p.piece != nil {
+		if err := p.piece.Write(rec, nil); err != nil {
+			return err
+		}
+	}
+	return p.blocks.Write(rec, p.parts[:rec.NumRows()])
 }
 
 // seal does the work of a stage that seals a checkpoint.

@@ -285,6 +285,8 @@ func (r *run) runStage(partition int, open func() ([]exec.Source, error)) (err e
 	defer func() { err = errors.Join(err, closeSources()) }()
 	ports := maps.Clone(r.ports)
 	var parts []sinkPart
+	var spread spreadPort
+	defer spread.release()
 	for i, node := range stage.Outputs {
 		blocks := ports[node]
 		if blocks == nil || r.saves(node) {
@@ -294,8 +296,12 @@ func (r *run) runStage(partition int, open func() ([]exec.Source, error)) (err e
 			}
 			parts, ports[node] = append(parts, p), timedPort{p, r}
 		}
+		if blocks != nil && r.spreads(node) {
+			spread.blocks, spread.partitions = blocks, stage.OutputPartitions[i]
+			blocks = &spread
+		}
 		if blocks != nil && r.job.Program[node].Forwards() {
-			forward := r.newForwardPort(node, partition, stage.OutputPartitions[i], blocks)
+			forward := &forwardPort{blocks: blocks, partition: uint32(partition % stage.OutputPartitions[i])}
 			if r.saves(node) {
 				forward.piece = ports[node]
 			}
@@ -305,7 +311,7 @@ func (r *run) runStage(partition int, open func() ([]exec.Source, error)) (err e
 	if err := r.job.Program.Run(r.task, stage, ports, srcs...); err != nil {
 		return err
 	}
-	if err := cmp.Or(r.task.Share.Err(), failpoint.Check(failpoint.ExecutorWorking)); err != nil {
+	if err := cmp.Or(spread.finish(), r.task.Share.Err(), failpoint.Check(failpoint.ExecutorWorking)); err != nil {
 		return err
 	}
 	if files := r.unverified(stage, srcs[0]); files != nil {

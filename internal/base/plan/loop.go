@@ -1,6 +1,9 @@
 package plan
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // Loop describes the exchange that has the state of a loop at the beginning of a round: its head. The body is what depends on the head, up to
 // two other exchanges, the loop's ends:
@@ -36,6 +39,17 @@ func (g *Graph) hasNode(is func(*Node) bool) bool {
 
 // Forwards reports whether the node is an exchange that is partitioned ByInput.
 func (n *Node) Forwards() bool { return n.Exchange != nil && n.Exchange.Partitioning == ByInput }
+
+// SpreadingGrain ends the Grain of a stage that spreads its state.
+const SpreadingGrain = ", spread"
+
+// MaxSpreadBytes is the size up to which a state is spread, in Arrow columns. In a shuffle's measure, it stays far below
+// the size at which a small job's result gets several runs.
+const MaxSpreadBytes = 2 << 20
+
+// SpreadsState reports whether a stage divides the next state of its loop into consecutive partitions, if a single run
+// makes all of it. Such a state stays sorted, and several tasks can share the next round anyway.
+func (s *Stage) SpreadsState() bool { return strings.HasSuffix(s.Grain, SpreadingGrain) }
 
 // LoopEnds maps each end of a loop to the other one. A stage that reads one of them waits for the writers of both.
 func LoopEnds(g *Graph) map[int]int {

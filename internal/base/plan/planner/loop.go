@@ -98,6 +98,30 @@ func (sc *scaler) lengthenLoopTasks(stages []plan.Stage) {
 	}
 }
 
+// spreadStates marks the stages that spread the state of their loop: see plan.Stage.SpreadsState. No reader may be able
+// to tell, because a saved state is not spread.
+func (sc *scaler) spreadStates(stages []plan.Stage) {
+	for i := range stages {
+		s := &stages[i]
+		if !sc.repeats(s) || sc.Graph.Nodes[s.Root].Kind != plan.Exchange {
+			continue
+		}
+		head := plan.HeadAmong(sc.heads, s.Reads(sc.Graph))
+		next := sc.Graph.Nodes[head].Loop.Next
+		spreads := slices.Contains(s.Outputs, next)
+		for k, other := range stages {
+			alsoWrites := k != i && slices.Contains(other.Outputs, next)
+			reads := other.Root == head || other.Root == next
+			hasOneRun := sc.taskRules[k].Runs.SingleBytes >= sc.rules.PartitionBytes
+			canTell := reads && other.Grain != anyRuns && !hasOneRun
+			spreads = spreads && !alsoWrites && !canTell
+		}
+		if spreads {
+			s.Grain += plan.SpreadingGrain
+		}
+	}
+}
+
 // passesStateOn reports whether an output is the next state of a loop, and comes from the current one or from a join.
 // Even a small state then needs several partitions, because a lookup may multiply its records in the next round.
 func (sc *scaler) passesStateOn(root, out *plan.Node) bool {

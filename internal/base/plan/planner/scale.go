@@ -149,6 +149,7 @@ func (sc *scaler) divide(stages []plan.Stage) {
 			sc.taskRules[i] = rule
 		}
 	}
+	sc.spreadStates(stages)
 }
 
 // slice returns the task rule and the Grain of a stage that reads a source. They are zero if the base rule stays.
@@ -180,6 +181,9 @@ func (sc *scaler) slice(base plan.TaskRule, root int, w work, parts plan.Grain) 
 	return rule, grain
 }
 
+// anyRuns is the Grain of a stage whose runs can't show in an output.
+const anyRuns = "any runs"
+
 // coalesce returns the task rule and the Grain of a stage that reads an exchange. The Grain is zero if each partition stays a run.
 func (sc *scaler) coalesce(
 	base plan.TaskRule, stages []plan.Stage, s *plan.Stage, w work, parts plan.Grain,
@@ -210,7 +214,7 @@ func (sc *scaler) coalesce(
 	}
 	if !sc.shown[s.Root] {
 		rule.Runs = plan.Grain{Count: sc.tasks, MinBytes: least, MaxBytes: scale.Inner.MaxBytes}
-		return rule, "any runs"
+		return rule, anyRuns
 	}
 	if parts != scale.Parts {
 		rule.FewRuns = parts.Count
@@ -228,6 +232,7 @@ func (sc *scaler) coalesce(
 	case followsSlots: // more runs would leave a slot with two tasks
 		rule.Runs = scale.Round
 		rule.Runs.Count, rule.FewRuns = sc.slots(), sc.slots()
+		return rule, anyRuns
 	case dividesRound:
 		rule.Runs = scale.Round
 	case small: // such a job has one part, in the order of its keys, unless its functions make much more

@@ -55,13 +55,15 @@ func (a *analysis) usesLocalPool(f *figures) bool {
 // mapsOnAllCores reports whether a stage runs in one process, and spends its time in a slow Map of its source's
 // records. A single task then keeps all cores busy.
 func (a *analysis) mapsOnAllCores(f *figures) bool {
+	const nearlyAll = 0.8
 	busy := a.busyOperators(f)
-	if len(busy) == 0 || f.slowest == nil || f.slowest.worker != "" {
+	if len(busy) == 0 || busy[0].share < nearlyAll || f.slowest == nil || f.slowest.worker != "" {
 		return false
 	}
 	getsWholeVectors := f.root.Kind == "source" && slices.Index(f.Operators, busy[0].ID) == 1
 	isSlow := f.sum.work >= float64(plan.SlowCall.Microseconds()*f.sum.rowsIn)
-	return busy[0].Op == "Map" && getsWholeVectors && isSlow && f.sum.rowsIn > 4*int64(f.plan.Tasks)
+	isMap := busy[0].Op == "Map" || busy[0].Op == "MapValues"
+	return isMap && getsWholeVectors && isSlow && f.sum.rowsIn > 4*int64(f.plan.Tasks)
 }
 
 // fewFiles finds such a stage that leaves cores idle.
