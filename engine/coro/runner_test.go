@@ -73,7 +73,7 @@ func TestReturnedCallIsNotStuck(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	Go(&Coroutine{scheduler: s, name: "read"}, func() (int, error) { return 1, nil })
+	Go(&Coroutine{scheduler: s, spec: Spec{Name: "read"}}, func() (int, error) { return 1, nil })
 	c := s.mu.calls.waiting.pop(nil)
 	s.mu.calls.running[c] = struct{}{}
 	c.run(nil)
