@@ -25,6 +25,8 @@ import (
 // does not name a record. A field of A with the tag `fletch:"-"` is zero after the shuffle. It may be a cache that
 // Merge and Finish rebuild, but the result must not depend on it.
 //
+// Add may keep its value, and Merge what the other accumulator points to.
+//
 // Merging two accumulators must give the same result as adding all their values to one. local.Config.Check tests that.
 type Aggregator[V, A, R any] interface {
 	Add(acc *A, v V)

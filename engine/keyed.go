@@ -70,7 +70,7 @@ func (in dataset) scatter(name string, out reflect.Type, order plan.Order, side 
 }
 
 // GroupByKey calls f with each key and its values, in the order of the input, and returns everything that f yields. The values stream and
-// can be ranged over once. For a function that can fail, count or log, use [ProcessGroups].
+// can be ranged over once, but f may keep and change each. For a function that can fail, count or log, use [ProcessGroups].
 func GroupByKey[K, V, U any](in Dataset[KV[K, V]], f func(K, iter.Seq[V]) iter.Seq[U], opts ...Option) Dataset[U] {
 	kv := reflect.TypeFor[KV[K, V]]()
 	out, _ := in.d.group("GroupByKey", kv, reflect.TypeFor[U](), grouper(f), given(f != nil), nil, opts)

@@ -503,6 +503,28 @@ func TestLargeDictionary(t *testing.T) {
 	}
 }
 
+// TestBatchOfLargeValuesEndsWithItsPage has pages that would fit into one batch, if that grew for each of them.
+func TestBatchOfLargeValuesEndsWithItsPage(t *testing.T) {
+	const pages, pageRows = 4, 2
+	random := rand.NewChaCha8([32]byte{})
+	all := make([]keyed[[]byte], pages*pageRows)
+	for row := range all {
+		all[row] = keyed[[]byte]{int64(row), make([]byte, 100_000)}
+		random.Read(all[row].V)
+	}
+	_, content := fileOf(t, [][][]keyed[[]byte]{slices.Collect(slices.Chunk(all, pageRows))}, nil)
+	split := plan.Split{Files: []plan.FileRange{storagetest.Put("values", content)}}
+	batches, _, err := readSplit(t, inputtest.Ample(), schemaFor[keyed[[]byte]](t), split)
+	if err != nil || len(batches) != pages {
+		t.Fatalf("%d batches: %v", len(batches), err)
+	}
+	for row, want := range all {
+		if got := batches[row/pageRows].Column(1).(*array.Binary).Value(row % pageRows); !slices.Equal(got, want.V) {
+			t.Errorf("row %d has other bytes", row)
+		}
+	}
+}
+
 // TestQuarantineOfSelectedRows has a dictionary entry that does not fit its field. Only the rows that match are to blame for it.
 func TestQuarantineOfSelectedRows(t *testing.T) {
 	stored, all := make([]keyed[int64], 100), make([]keyed[int8], 100)
