@@ -47,8 +47,10 @@
 //
 // # Functions
 //
-// Functions given to operators run concurrently, so what they share must be safe for that. A task makes one call at a time, except that
-// it runs a slow function of Map or MapValues on idle cores too. A function may be called for several records before the next function gets the first result, and again for the same record.
+// Functions given to operators run concurrently, so what they share must be safe for that. A task makes one call at a
+// time, except that it runs a slow function of Map or MapValues on idle cores too.
+//
+// A function may be called for several records before the next function gets the first result, and again for the same record.
 // It need not return the same each time: the output is that of one execution. It may change its arguments, and use the memory of a
 // record again once it has emitted or returned it. See docs/reference/execution.md#your-functions. A panic fails the job, and the
 // error names the operator and the record. Use Process for work that can fail.
