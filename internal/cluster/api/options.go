@@ -25,6 +25,9 @@ const (
 const (
 	maxHeaderBytes = 64 << 10 // of a request
 	maxStreams     = 1024     // at the same time on one connection
+	// windowBytes may be in transit on a stream or a connection. Without a fixed window, gRPC measures the link with a
+	// ping after nearly every small message, which triples the packets that a task causes.
+	windowBytes = 4 << 20
 
 	connectTime = 5 * time.Second
 	idleTime    = 5 * time.Minute // a connection without a call is closed after this time
@@ -40,6 +43,8 @@ func ServerOptions() []grpc.ServerOption {
 		grpc.MaxSendMsgSize(MaxMessageBytes),
 		grpc.MaxHeaderListSize(maxHeaderBytes),
 		grpc.MaxConcurrentStreams(maxStreams),
+		grpc.StaticStreamWindowSize(windowBytes),
+		grpc.StaticConnWindowSize(windowBytes),
 		grpc.ConnectionTimeout(connectTime),
 		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: idleTime, Time: pingAfter, Timeout: pingTime}),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: pingAfter / 2, PermitWithoutStream: true}),
@@ -58,6 +63,8 @@ func DialOptions(creds *trust.Credentials) []grpc.DialOption {
 		grpc.WithDisableServiceConfig(),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(MaxMessageBytes), grpc.MaxCallSendMsgSize(MaxMessageBytes)),
 		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(codec{})),
+		grpc.WithStaticStreamWindowSize(windowBytes),
+		grpc.WithStaticConnWindowSize(windowBytes),
 		grpc.WithIdleTimeout(idleTime),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: pingAfter, Timeout: pingTime}),
 		grpc.WithConnectParams(grpc.ConnectParams{
