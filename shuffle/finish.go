@@ -34,11 +34,7 @@ func (w *Writer) place(chunks [][]byte) error {
 	if !config.Durable || config.Place == nil || w.spilled {
 		return nil
 	}
-	size := int64(0)
-	for _, c := range chunks {
-		size += int64(len(c))
-	}
-	f, err := config.Place(w.c, w.attempt, size)
+	f, err := config.Place(w.c, w.attempt, totalBytes(chunks))
 	if err == nil && f != nil {
 		w.file.place(f)
 	}

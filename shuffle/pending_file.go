@@ -21,13 +21,13 @@ type pendingFile struct {
 	final     string
 	placed    *os.File       // a memfd, which stays open; nil if there is to be a file with a name
 	f         io.WriteCloser // nil until there is one
-	w         *bufio.Writer
+	w         io.Writer      // appends to f
 	size      int64 // of what append has taken
 }
 
 // place directs all writes to f, which has no name.
 func (d *pendingFile) place(f *os.File) {
-	d.f, d.w, d.placed = f, bufio.NewWriterSize(io.NewOffsetWriter(f, 0), writeBytes), f
+	d.f, d.w, d.placed = f, io.NewOffsetWriter(f, 0), f
 }
 
 // append appends chunks and hands them to the operating system. The first call creates the file.
@@ -37,19 +37,27 @@ func (d *pendingFile) append(chunks [][]byte) error {
 		if err != nil {
 			return err
 		}
-		d.f, d.w = f, bufio.NewWriterSize(f, writeBytes)
+		d.f, d.w = f, f
 	}
 	if began, size := time.Now(), d.size; d.placed == nil {
 		defer func() { d.disk.wrote(d.size-size, time.Since(began), d.files.ioWait) }()
 	}
+	w := bufio.NewWriterSize(d.w, int(min(totalBytes(chunks), writeBytes)))
 	for _, c := range chunks {
-		n, err := d.w.Write(c)
+		n, err := w.Write(c)
 		d.size += int64(n)
 		if err != nil {
 			return err
 		}
 	}
-	return d.w.Flush()
+	return w.Flush()
+}
+
+func totalBytes(chunks [][]byte) (bytes int64) {
+	for _, c := range chunks {
+		bytes += int64(len(c))
+	}
+	return bytes
 }
 
 // commit appends the end of the file and gives the file its final name, if it has one. It does not sync: if the machine crashes, the output
