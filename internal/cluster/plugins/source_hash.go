@@ -87,6 +87,6 @@ func hashFile(h io.Writer, root fs.FS, name string, buffer []byte) error {
 		return err
 	}
 	fmt.Fprintf(h, "%s %d\n", path.Base(name), info.Size())
-	_, err = io.CopyBuffer(h, f, buffer)
+	_, err = io.CopyBuffer(h, io.LimitReader(f, info.Size()), buffer) // an os.File would ignore the buffer
 	return err
 }

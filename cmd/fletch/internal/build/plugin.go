@@ -41,22 +41,27 @@ func (b *builder) buildPlugin(ctx context.Context) (*Job, error) {
 func (b *builder) prepare(ctx context.Context) (err error) {
 	dir, pattern := b.location()
 	var ordinary listing
-	var listed sync.WaitGroup
+	var unlisted error
+	var listed sync.WaitGroup // each call of the go tool loads all modules again, so they run side by side
 	listed.Go(func() { ordinary = listOrdinary(ctx, b.tool.Path, b.user, dir, pattern) })
 	defer listed.Wait()
-	if err := b.findJob(ctx, dir); err != nil {
+	if err := b.findWorkspace(ctx, dir); err != nil {
 		return err
 	}
-	unlisted := b.list(ctx)
+	list := func() { b.packages, unlisted = listPackages(ctx, b.tool, dir, []string{pattern}) }
+	listed.Go(list)
+	if err := b.findJob(ctx); err != nil {
+		return err
+	}
 	listed.Wait()
 	if b.pinVersions(ordinary) {
 		if err := b.enter(b.work.engine); err != nil {
 			return err
 		}
-		unlisted = b.list(ctx)
+		list()
 	}
 	if unlisted != nil {
-		return unlisted
+		return cmp.Or(context.Cause(ctx), b.user.explainVendor(b.job.Failed(unlisted)))
 	}
 	b.godebug = cmp.Or(ordinary[b.job.Path], b.packages[b.job.Path]).DefaultGODEBUG
 	if err := b.compare(ordinary); err != nil {
@@ -66,8 +71,8 @@ func (b *builder) prepare(ctx context.Context) (err error) {
 	return err
 }
 
-// findJob finds the job's package, its modules and Fletch's sources. The go tool runs in dir.
-func (b *builder) findJob(ctx context.Context, dir string) (err error) {
+// findWorkspace finds the job's modules and Fletch's sources. The go tool runs in dir.
+func (b *builder) findWorkspace(ctx context.Context, dir string) error {
 	b.tool.Env = b.user.pluginEnv()
 	b.work = &workspace{user: b.user, pinned: map[string]module.Version{}}
 	if err := b.work.findEngine(ctx, b.tool, dir); err != nil {
@@ -78,22 +83,16 @@ func (b *builder) findJob(ctx context.Context, dir string) (err error) {
 		return err
 	}
 	b.work.otherEngine = b.work.engine != named
-	if err := b.enter(b.work.engine); err != nil {
-		return err
-	}
+	return b.enter(b.work.engine)
+}
+
+// findJob finds the job's package, and the user's flags for linking it.
+func (b *builder) findJob(ctx context.Context) (err error) {
 	if b.job, err = source.Find(ctx, b.tool, b.config.Package); err != nil {
 		return err
 	}
 	list, err := b.userLinkerFlags(ctx)
 	b.linker = parseLinkerFlags(list, b.job.Path)
-	return err
-}
-
-// list asks the go tool what the plugin is compiled from.
-func (b *builder) list(ctx context.Context) (err error) {
-	if b.packages, err = listPackages(ctx, b.tool, b.job.WorkDir, []string{b.job.Pattern}); err != nil && ctx.Err() == nil {
-		return b.user.explainVendor(b.job.Failed(err))
-	}
 	return err
 }
 
