@@ -5,6 +5,7 @@ package host
 
 import (
 	"context"
+	"runtime"
 
 	"fletch/cmd/internal/open"
 	"fletch/engine"
@@ -14,8 +15,13 @@ import (
 	"fletch/worker/executor"
 )
 
+// heapSampleBytes is the distance between two samples of the heap profile. The linker turns that profile off in a program
+// that never reads it, but can't know that of a plugin. Go's default costs a job up to 2% of its time.
+const heapSampleBytes = 16 << 20
+
 // Main runs a command: serve, describe or run.
 func Main(ctx context.Context, args []string) error {
+	runtime.MemProfileRate = heapSampleBytes
 	code := executor.Code{Check: check, Open: open.Open}
 	if len(args) > 0 && args[0] == "run" {
 		return run(code, args[1:])
