@@ -22,7 +22,7 @@ type pendingFile struct {
 	placed    *os.File       // a memfd, which stays open; nil if there is to be a file with a name
 	f         io.WriteCloser // nil until there is one
 	w         io.Writer      // appends to f
-	size      int64 // of what append has taken
+	size      int64          // of what append has taken
 }
 
 // place directs all writes to f, which has no name.
