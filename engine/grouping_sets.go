@@ -78,7 +78,7 @@ func (p *partials) finished(level dataset, key []batch.KeyField, set *fold.Summa
 	for i, f := range key {
 		fields[i] = layout.Of(f.Type)
 	}
-	return level.mapTo("Summarize", result, exec.MappingRows(level.typ, result.Size(), func(out, rec unsafe.Pointer) {
+	return level.mapTo("Summarize", result, exec.Map, exec.MappingRows(level.typ, result.Size(), func(out, rec unsafe.Pointer) {
 		whole.Clear(out, 1)
 		for i, f := range fields {
 			f.Copy(unsafe.Add(out, set.OutKey[i].Offset), unsafe.Add(rec, key[i].Offset))

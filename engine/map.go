@@ -41,20 +41,17 @@ func isolated[T, R any](f func(T) R) func(T) R {
 
 // Map applies f to each record and returns the results. If f is slow, a task also calls it on cores that are idle.
 func Map[T, U any](in Dataset[T], f func(T) U) Dataset[U] {
-	return Dataset[U]{d: in.d.mapOnAllCores("Map", reflect.TypeFor[U](), exec.Mapping(f), f != nil)}
+	return Dataset[U]{d: in.d.mapTo("Map", reflect.TypeFor[U](), exec.ParallelMap, exec.Mapping(f), f != nil)}
 }
 
-func (in dataset) mapOnAllCores(name string, typ reflect.Type, f exec.Mapper, isGiven bool) dataset {
+// mapperStream is exec.Map or exec.ParallelMap.
+type mapperStream func(t *exec.Task, node int, from, typ *exec.Type, f exec.Mapper, to exec.Stream) exec.Stream
+
+func (in dataset) mapTo(name string, typ reflect.Type, stream mapperStream, f exec.Mapper, isGiven bool) dataset {
 	link := func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
-		return exec.ParallelMap(t, out.node, in.typ, out.typ, f, to).InAnyOrder(to)
+		return stream(t, out.node, in.typ, out.typ, f, to).InAnyOrder(to)
 	}
 	return in.narrow(name, typ, plan.KeepsOrder, given(isGiven), link).calling(exec.Returned)
-}
-
-func (in dataset) mapTo(name string, typ reflect.Type, f exec.Mapper, isGiven bool) dataset {
-	return in.narrow(name, typ, plan.KeepsOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
-		return exec.Map(t, out.node, in.typ, out.typ, f, to).InAnyOrder(to)
-	}).calling(exec.Returned)
 }
 
 // project is mapTo for a mapper that does not change its records, and whose results point only to what these point to.
@@ -106,7 +103,7 @@ func (in dataset) keyBy(name string, kv reflect.Type, f exec.Mapper, key reflect
 	if getter.OnlyMoves(key) && clone.Of(kv.Field(0).Type) == nil { // the key shares no memory with the value
 		return in.project(name, kv, f).keying()
 	}
-	return in.mapTo(name, kv, f, !key.IsNil()).keying()
+	return in.mapTo(name, kv, exec.Map, f, !key.IsNil()).keying()
 }
 
 // keying sets exec.Operator.PreparesKeys, and returns the dataset.
@@ -128,7 +125,7 @@ func Values[K, V any](in Dataset[KV[K, V]]) Dataset[V] {
 // MapValues applies f to the value of each record, and keeps its key.
 func MapValues[K, V, W any](in Dataset[KV[K, V]], f func(V) W) Dataset[KV[K, W]] {
 	each := exec.Mapping(func(kv KV[K, V]) KV[K, W] { return KV[K, W]{Key: kv.Key, Value: f(kv.Value)} })
-	return Dataset[KV[K, W]]{d: in.d.mapOnAllCores("MapValues", reflect.TypeFor[KV[K, W]](), each, f != nil)}
+	return Dataset[KV[K, W]]{d: in.d.mapTo("MapValues", reflect.TypeFor[KV[K, W]](), exec.ParallelMap, each, f != nil)}
 }
 
 // MapBatches calls f with Arrow batches of the records, and returns the rows of the batches that f returns. Use it for vectorised code. The

@@ -64,6 +64,19 @@ func TestSlowMapKeepsToParallelism(t *testing.T) {
 	}
 }
 
+func TestSlowMapKeepsToTheJobsPartitions(t *testing.T) {
+	const records = 200
+	var o overlap
+	alone := engine.Repartition(engine.Range(engine.NewJob("slow"), 0, records), 1)
+	got, err := local.CollectWith(t.Context(), engine.Map(alone, func(n int64) int64 {
+		o.work()
+		return n
+	}), threeCores)
+	if err != nil || len(got) != records || o.seen.Load() {
+		t.Errorf("%d records, calls overlap: %v, error %v", len(got), o.seen.Load(), err)
+	}
+}
+
 // firstInParallel returns a function that calls fail for one record, whose call is among those of other cores.
 func firstInParallel(o *overlap, failed *atomic.Int64, fail func()) func(int64) int64 {
 	return func(n int64) int64 {

@@ -25,7 +25,12 @@ const (
 // ParallelMap is Map for a function that needs nothing of its task. The planner divides work by bytes, so a small input
 // has one task, however long its records take. If the function turns out to be slow while cores are idle, other
 // coroutines call it. The task passes the results on in their order, so nothing downstream can tell.
+//
+// A job that has chosen its partitions knows how many calls run at a time, and its function may rely on that.
 func ParallelMap(t *Task, node int, from, typ *Type, f Mapper, to Stream) Stream {
+	if x := t.Program()[t.stage.Root].Exchange; x != nil && x.Partitioning.IsExplicit() {
+		return Map(t, node, from, typ, f, to)
+	}
 	m := &parallelMap{
 		task: t, node: node, from: from, f: f, out: NewOutput(t, node, typ, to),
 		nanosBefore: t.nanosByNode[node],
@@ -40,9 +45,10 @@ type parallelMap struct {
 	f    Mapper
 	out  *Output
 
-	records     int64 // so far
-	nanosBefore int64 // that earlier runs of the task have spent in the node
-	samplings   int64 // those of the task, when the function was last judged
+	records     int64         // so far
+	nanosBefore int64         // that earlier runs of the task have spent in the node
+	spentAside  time.Duration // by the calls of other coroutines
+	samplings   int64         // those of the task, when the function was last judged
 	slow        bool
 	isHeavy     bool // see callsPerCore
 }
@@ -82,7 +88,7 @@ func (m *parallelMap) cores() int {
 	t := m.task
 	if t.samplings != m.samplings { // a slow function may become fast, as after loading a model
 		m.samplings = t.samplings
-		spent := time.Duration(t.nanosByNode[m.node] - m.nanosBefore)
+		spent := time.Duration(t.nanosByNode[m.node]-m.nanosBefore) + m.spentAside
 		m.slow = spent >= max(slowTotal, plan.SlowCall*time.Duration(m.records))
 	}
 	if !m.slow || t.blamedRows() == 1 {
@@ -163,6 +169,7 @@ func (m *parallelMap) finish(c *mapCall) {
 	}
 	t.PublishTicks()                 // a new quantum begins afterwards, and may never be used up
 	coro.Join(t.Coroutine, &c.ended) //nolint:errcheck // it has no error
+	m.spentAside += c.took
 	if c.crash != nil {
 		t.AbortOn(t.blameCrash(*c.crash))
 	}

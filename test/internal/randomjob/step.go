@@ -13,6 +13,7 @@ type step struct {
 var steps = map[string]step{
 	"Map":              {apply: mapAndFilter},
 	"MapIntoBuffer":    {apply: mapIntoBuffer, oneProcess: true},
+	"SlowMap":          {apply: slowMap},
 	"FlatMap":          {apply: func(f functions, in dataset) dataset { return in.FlatMap(f.upToTwo) }},
 	"Process":          {apply: func(f functions, in dataset) dataset { return in.Process(f.upToTwo) }},
 	"EmitTwice":        {apply: emitTwice},

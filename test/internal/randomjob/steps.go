@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"iter"
 	"slices"
+	"sync"
 	"time"
 )
 
@@ -14,11 +15,31 @@ func mapAndFilter(f functions, in dataset) dataset {
 	return in.Map(f.change).Filter(most).MapValues(f.byGroup, f.change)
 }
 
+// slowly returns f, but its first call computes for so long that the engine takes the next thousand for slow.
+func slowly(f func(record) record) func(record) record {
+	const firstCall = 150 * time.Millisecond
+	var first sync.Once
+	return func(r record) record {
+		first.Do(func() {
+			for began := time.Now(); time.Since(began) < firstCall; {
+				r.hash()
+			}
+		})
+		return f(r)
+	}
+}
+
+// slowMap follows a sort. That of a small job has one task, so other cores are idle.
+func slowMap(f functions, in dataset) dataset {
+	return in.SortBy(f.consume).Map(slowly(f.change))
+}
+
 // mapIntoBuffer returns the same memory from each call. Only one task may use it.
 func mapIntoBuffer(f functions, in dataset) dataset {
 	var buffer record
+	change := slowly(f.change)
 	return in.Repartition(1).Map(func(r record) record {
-		r = f.change(r)
+		r = change(r)
 		if f.Reuse {
 			return r.copyInto(&buffer)
 		}
