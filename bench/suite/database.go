@@ -50,37 +50,42 @@ func (db database) entrant(c Config) entrant {
 	return entrant{name: fletch, module: c.Module, command: db.job, args: inputOutput(db.dir)}
 }
 
-// ask runs a contest for each query, and compares all results with DuckDB's.
+// ask runs a contest for each query.
 func (db database) ask(ctx context.Context, c Config, contestants ...contest.Contestant) (all results, err error) {
 	if err := build(ctx, c, c.Module, "./cmd/duck"); err != nil {
 		return nil, err
 	}
-	answer := filepath.Join(c.data(), "answer")
-	defer func() { err = errors.Join(err, os.RemoveAll(answer)) }()
 	for _, n := range db.queries.Numbers() {
-		flags := []string{"--query", strconv.Itoa(n)}
-		judge, err := db.judge(ctx, c, answer, n)
+		r, err := db.askOne(ctx, c, n, contestants...)
 		if err != nil {
 			return all, err
 		}
-		var asked []contest.Contestant
-		for _, contestant := range contestants {
-			args := contestant.Args
-			contestant.Args = func(output string) []string { return append(args(output), flags...) }
-			if !slices.Contains(db.absent[contestant.Name], n) {
-				asked = append(asked, contestant)
-			}
-		}
-		name := strings.TrimSpace(fmt.Sprintf("%s, Q%d %s", db.name, n, db.titles[n]))
-		rows, err := runContest(ctx, c, 0, contest.Contest{
-			Name: name, Rounds: c.Rounds, NoWarmUp: db.noWarmUp, Judge: judge, Contestants: asked,
-		})
-		if err != nil {
-			return all, err
-		}
-		all = append(all, result{n, rows})
+		all = append(all, r)
 	}
 	return all, nil
+}
+
+// askOne runs the contest of a query, and compares all results with DuckDB's. The command duck must have been built.
+func (db database) askOne(ctx context.Context, c Config, n int, contestants ...contest.Contestant) (r result, err error) {
+	answer := filepath.Join(c.data(), "answer")
+	defer func() { err = errors.Join(err, os.RemoveAll(answer)) }()
+	judge, err := db.judge(ctx, c, answer, n)
+	if err != nil {
+		return r, err
+	}
+	var asked []contest.Contestant
+	for _, contestant := range contestants {
+		args := contestant.Args
+		contestant.Args = func(output string) []string { return append(args(output), "--query", strconv.Itoa(n)) }
+		if !slices.Contains(db.absent[contestant.Name], n) {
+			asked = append(asked, contestant)
+		}
+	}
+	name := strings.TrimSpace(fmt.Sprintf("%s, Q%d %s", db.name, n, db.titles[n]))
+	rows, err := runContest(ctx, c, 0, contest.Contest{
+		Name: name, Rounds: c.Rounds, NoWarmUp: db.noWarmUp, Judge: judge, Contestants: asked,
+	})
+	return result{n, rows}, err
 }
 
 // judge returns a judge that compares results with DuckDB's answer to a query. The summary of an answer in Parquet

@@ -3,44 +3,66 @@ package suite
 import (
 	"context"
 
+	"fletch/bench/contest"
 	"fletch/bench/report"
 )
 
 // tenfoldMemory is the memory of both sizes in tenfold.
 const tenfoldMemory = 512 << 20
 
-// tenfold compares the job at scales 10 and 1, both in little memory. The large queries run once.
+// tenfold compares the job at scales 10 and 1, both in little memory. The large queries run once, each directly before
+// its small one, because a machine's speed drifts.
 func (w workload) tenfold(ctx context.Context, c Config) ([]report.Row, error) {
-	small, err := w.alone(ctx, c, 1)
-	if err != nil {
-		return small, err
-	}
-	c.Rounds = 1
-	large, err := w.alone(ctx, c, 10)
-	for i, r := range large {
-		growth := report.AtMost("time of a tenth", r.Seconds/small[i].Seconds, 12, "times")
-		large[i].Targets = []report.Target{growth, resident(r, tenfoldMemory)}
-	}
-	return large, err
-}
-
-// alone returns the job's row for each query, and their mean.
-func (w workload) alone(ctx context.Context, c Config, scale float64) ([]report.Row, error) {
-	db, err := newDatabase(ctx, c, w, scale)
+	small, err := w.inLittleMemory(ctx, c, 1)
 	if err != nil {
 		return nil, err
+	}
+	large, err := w.inLittleMemory(ctx, c, 10)
+	if err != nil {
+		return nil, err
+	}
+	if err := build(ctx, c, c.Module, "./cmd/duck"); err != nil {
+		return nil, err
+	}
+	once := c
+	once.Rounds = 1
+	var smallResults, largeResults results
+	for _, n := range w.queries.Numbers() {
+		l, err := large.askOne(ctx, once, n, large.own)
+		if err != nil {
+			return largeResults.rows(), err
+		}
+		s, err := small.askOne(ctx, c, n, small.own)
+		if err != nil {
+			return largeResults.rows(), err
+		}
+		smallResults = append(smallResults, s)
+		largeResults = append(largeResults, l)
+	}
+	tenths := append(smallResults.rows(), small.means(smallResults)...)
+	rows := append(largeResults.rows(), large.means(largeResults)...)
+	for i, r := range rows {
+		growth := report.AtMost("time of a tenth", r.Seconds/tenths[i].Seconds, 12, "times")
+		rows[i].Targets = []report.Target{growth, resident(r, tenfoldMemory)}
+	}
+	return rows, nil
+}
+
+// limitedJob is a database, and the job that answers its queries in tenfoldMemory.
+type limitedJob struct {
+	database
+	own contest.Contestant
+}
+
+func (w workload) inLittleMemory(ctx context.Context, c Config, scale float64) (limitedJob, error) {
+	db, err := newDatabase(ctx, c, w, scale)
+	if err != nil {
+		return limitedJob{}, err
 	}
 	db.name += " in " + memorySize(tenfoldMemory)
 	own, err := db.entrant(c).prepare(ctx, c)
-	if err != nil {
-		return nil, err
-	}
 	own.Env = withMemory(tenfoldMemory)
-	results, err := db.ask(ctx, c, own)
-	if err != nil {
-		return results.rows(), err
-	}
-	return append(results.rows(), db.means(results)...), nil
+	return limitedJob{db, own}, err
 }
 
 // withMemory returns the environment that gives Fletch's jobs the given memory.
