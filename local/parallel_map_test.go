@@ -66,14 +66,39 @@ func TestSlowMapKeepsToParallelism(t *testing.T) {
 
 func TestSlowMapKeepsToTheJobsPartitions(t *testing.T) {
 	const records = 200
+	type numbers = engine.Dataset[int64]
+	for name, place := range map[string]func(in numbers, slow func(numbers) numbers) numbers{
+		"directly":        func(in numbers, slow func(numbers) numbers) numbers { return slow(in) },
+		"after a shuffle": func(in numbers, slow func(numbers) numbers) numbers { return slow(engine.Distinct(in)) },
+		"in a loop":       func(in numbers, slow func(numbers) numbers) numbers { return engine.Repeat(in, 1, slow) },
+	} {
+		var o overlap
+		slow := func(in numbers) numbers {
+			return engine.Map(in, func(n int64) int64 {
+				o.work()
+				return n
+			})
+		}
+		alone := engine.Repartition(engine.Range(engine.NewJob("slow"), 0, records), 1)
+		got, err := local.CollectWith(t.Context(), place(alone, slow), threeCores)
+		if err != nil || len(got) != records || o.seen.Load() {
+			t.Errorf("%s: %d records, calls overlap: %v, error %v", name, len(got), o.seen.Load(), err)
+		}
+	}
+}
+
+// TestSlowMapCopiesResultsThatWait has results that are too long to be copied for any other reason.
+func TestSlowMapCopiesResultsThatWait(t *testing.T) {
 	var o overlap
-	alone := engine.Repartition(engine.Range(engine.NewJob("slow"), 0, records), 1)
-	got, err := local.CollectWith(t.Context(), engine.Map(alone, func(n int64) int64 {
-		o.work()
-		return n
-	}), threeCores)
-	if err != nil || len(got) != records || o.seen.Load() {
-		t.Errorf("%d records, calls overlap: %v, error %v", len(got), o.seen.Load(), err)
+	buffers := make([][256]int64, slowRecords)
+	lists := slowMap(&o, slowRecords, func(n int64) []int64 {
+		buffers[n][0] = n
+		return buffers[n][:]
+	})
+	areCopies := engine.Map(lists, func(list []int64) bool { return &list[0] != &buffers[list[0]][0] })
+	got, err := local.CollectWith(t.Context(), areCopies, threeCores)
+	if err != nil || !slices.Contains(got, true) {
+		t.Errorf("no result was copied; calls overlap: %v, error %v", o.seen.Load(), err)
 	}
 }
 

@@ -28,7 +28,7 @@ const (
 //
 // A job that has chosen its partitions knows how many calls run at a time, and its function may rely on that.
 func ParallelMap(t *Task, node int, from, typ *Type, f Mapper, to Stream) Stream {
-	if x := t.Program()[t.stage.Root].Exchange; x != nil && x.Partitioning.IsExplicit() {
+	if t.Program().choosesPartitionsBefore(node) {
 		return Map(t, node, from, typ, f, to)
 	}
 	m := &parallelMap{
@@ -36,6 +36,24 @@ func ParallelMap(t *Task, node int, from, typ *Type, f Mapper, to Stream) Stream
 		nanosBefore: t.nanosByNode[node],
 	}
 	return Stream{Consume: m.consume}
+}
+
+// choosesPartitionsBefore reports whether a node's records have passed a Repartition or a PartitionBy.
+func (p Program) choosesPartitionsBefore(node int) bool {
+	isUpstream := make([]bool, node+1)
+	isUpstream[node] = true
+	for id := node; id >= 0; id-- { // a node comes after its inputs
+		if !isUpstream[id] {
+			continue
+		}
+		if x := p[id].Exchange; x != nil && x.Partitioning.IsExplicit() {
+			return true
+		}
+		for _, input := range p[id].Inputs {
+			isUpstream[input] = true
+		}
+	}
+	return false
 }
 
 type parallelMap struct {
@@ -130,7 +148,7 @@ func (m *parallelMap) begin(one Vector) *mapCall {
 	c := &mapCall{record: one, result: m.out.typ.Make(1).First}
 	t.Coroutine.Spawn(cmp.Or(t.labels[m.node], t.Context), func(own *coro.Coroutine) error {
 		if c.claim() {
-			c.runAside(&Task{Coroutine: own, Progress: t.Progress}, m.f)
+			m.runAside(&Task{Coroutine: own, Progress: t.Progress}, c)
 		}
 		return nil
 	})
@@ -139,14 +157,18 @@ func (m *parallelMap) begin(one Vector) *mapCall {
 
 func (c *mapCall) claim() bool { return c.claimed.CompareAndSwap(false, true) }
 
-func (c *mapCall) run(t *Task, f Mapper) {
+// run makes a call. It copies the result, which has to wait while later calls may use its memory again.
+func (m *parallelMap) run(t *Task, c *mapCall) {
 	began := time.Now()
-	f(t, c.record, c.result, nil)
+	m.f(t, c.record, c.result, nil)
+	if clone := m.out.typ.Clone; clone != nil {
+		clone(c.result)
+	}
 	c.took = time.Since(began)
 }
 
 // runAside is run for the call's own coroutine.
-func (c *mapCall) runAside(t *Task, f Mapper) {
+func (m *parallelMap) runAside(t *Task, c *mapCall) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	returned := false
 	defer func() {
@@ -155,7 +177,7 @@ func (c *mapCall) runAside(t *Task, f Mapper) {
 		}
 		c.ended.Complete(struct{}{}, nil)
 	}()
-	c.run(t, f)
+	m.run(t, c)
 	returned = true
 }
 
@@ -164,7 +186,7 @@ func (c *mapCall) runAside(t *Task, f Mapper) {
 func (m *parallelMap) finish(c *mapCall) {
 	t := m.task
 	if c.claim() {
-		c.run(t, m.f)
+		m.run(t, c)
 		return
 	}
 	t.PublishTicks()                 // a new quantum begins afterwards, and may never be used up
