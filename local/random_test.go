@@ -454,7 +454,7 @@ func TestRandomJobs(t *testing.T) {
 		t.Run(fmt.Sprintf("FLETCH_TEST_SEED=%d", seed), func(t *testing.T) {
 			s, path := randomJob(seed, rows)
 			slices.SortFunc(s.want, byRecord)
-			for _, partitions := range []int{1, 5} {
+			for _, partitions := range []int{0, 1, 5} {
 				var reference []kv
 				for _, config := range []local.Config{{}, {Parallelism: 1, MemoryBytes: 64 << 20}, {Parallelism: 3, MemoryBytes: 80 << 20}} {
 					config.Partitions = partitions

@@ -32,6 +32,7 @@ var packages = map[string]string{
 	"declared":      "testdata/jobs/declared",
 	"fickle":        "testdata/jobs/fickle",
 	"formats":       "testdata/jobs/formats",
+	"halving":       "testdata/jobs/halving",
 	"joins":         "testdata/jobs/joins",
 	"login":         "testdata/jobs/login",
 	"pipeline":      "testdata/jobs/pipeline",

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -49,6 +50,37 @@ func TestLoop(t *testing.T) {
 		t.Errorf("%+v\n%s", j, summary.Stderr)
 	}
 	harness.Await(t, func() error { return absent(dir + "/.out.checkpoints") })
+}
+
+// TestLoopWithSpreadState kills a worker in a loop whose state one task writes and several read, before and after the
+// state is first saved.
+func TestLoopWithSpreadState(t *testing.T) {
+	t.Parallel()
+	armed := size
+	armed.Failpoints, armed.Masters, armed.Workers = true, 1, 1 // the only worker has the state
+	c, dir := fletch.Cluster(t, armed), t.TempDir()
+	text := []byte("Key,Value\n")
+	for n := range 60_000 {
+		text = fmt.Appendf(text, "%d,%d\n", n, n)
+	}
+	harness.Must(t, os.WriteFile(dir+"/pairs.csv", text, 0o600))
+	job := []string{plugin(t, "halving"), dir + "/pairs.csv"}
+	c.Run(t, 0, "run", job[0], job[1], dir+"/quiet")
+
+	for _, commits := range []int{50, 140} { // a round has nine tasks
+		out := fmt.Sprintf("%s/out-%d", dir, commits)
+		killed := c.Arm(t, failpoint.WorkerCommitted, failpoint.Order{Action: failpoint.Kill, Passage: commits})
+		id := c.Detach(t, job[0], job[1], out)
+		killed()
+		harness.Must(t, c.Up())
+		c.Run(t, 0, "job", "wait", id)
+		harness.Same(t, out, dir+"/quiet")
+		j := c.Job(t, id)
+		wentBack := slices.ContainsFunc(j.Events, func(e report.Event) bool { return strings.Contains(e.Text, "goes back from round") })
+		if mapping, reducing := j.Stages[1].Tasks, j.Stages[2].Tasks; !wentBack || mapping < 2*reducing {
+			t.Errorf("killed after %d commits: %d map tasks, %d reduce tasks, events %v", commits, mapping, reducing, j.Events)
+		}
+	}
 }
 
 func absent(path string) error {
