@@ -49,7 +49,8 @@
 //
 // Functions given to operators run concurrently, so what they share must be safe for that. A task makes one call at a
 // time, except that it runs a slow function of Map or MapValues on idle cores too, as if the job had more tasks. It
-// does not if a Repartition or a PartitionBy is anywhere upstream.
+// does not if a Repartition or a PartitionBy is anywhere upstream. As with several tasks, a function must not return
+// memory that a concurrent call may use, such as a buffer that is back in its pool.
 //
 // A function may be called for several records before the next function gets the first result, and again for the same record.
 // It need not return the same each time: the output is that of one execution. It may change its arguments, and use the memory of a
