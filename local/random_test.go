@@ -66,13 +66,7 @@ func moneyOf(cents int64) money {
 	return engine.DecimalOf[money](cents).Div(engine.DecimalOf[money](100))
 }
 
-func centsOf(m money) int64 {
-	cents, err := strconv.ParseInt(strings.Replace(m.String(), ".", "", 1), 10, 64)
-	if err != nil {
-		panic(err)
-	}
-	return cents
-}
+func centsOf(m money) int64 { return mustParse(strings.Replace(m.String(), ".", "", 1)) }
 
 func byMoney[V any](in engine.Dataset[kv], value func(kv) V) engine.Dataset[engine.KV[money, V]] {
 	return engine.Map(in, func(r kv) engine.KV[money, V] { return engine.Pair(moneyOf(r.Value), value(r)) })
@@ -372,6 +366,7 @@ var steps = []step{
 func init() {
 	steps = append(steps, mapReduceSteps...)
 	steps = append(steps, valueSteps...)
+	steps = append(steps, encodingSteps...)
 	steps = append(steps, aggregateSteps...)
 	for _, body := range slices.Clone(steps) {
 		if body.name != "Checkpoint" {

@@ -139,9 +139,10 @@ var valueSteps = []step{
 	}},
 }
 
-// TestValueSteps runs these steps without Check, with which records pass one at a time, and with groups that spill.
+// TestValueSteps runs these steps and encodingSteps without Check, with which records pass one at a time, and with
+// groups that spill.
 func TestValueSteps(t *testing.T) {
-	for _, step := range valueSteps {
+	for _, step := range slices.Concat(valueSteps, encodingSteps) {
 		job, r := engine.NewJob("step"), seed.Rand(t)
 		s := step.add(source(job, r, 200_000), source(job, r, 1500))
 		got, err := local.CollectWith(t.Context(), s.in, local.Config{Partitions: 1, Parallelism: 2, MemoryBytes: 64 << 20})
