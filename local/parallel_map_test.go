@@ -1,9 +1,11 @@
 package local_test
 
 import (
+	"errors"
 	"fmt"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -161,5 +163,55 @@ func TestSlowMapEndsAtLimit(t *testing.T) {
 	got, err := local.CollectWith(t.Context(), engine.Limit(lists, limit), threeCores)
 	if err != nil || len(got) != limit || *got[limit-1] != limit-1 || o.running.Load() != 0 {
 		t.Errorf("%d records, and %d calls are running: %v", len(got), o.running.Load(), err)
+	}
+}
+
+func TestSlowMapCannotDeclareOperators(t *testing.T) {
+	var o overlap
+	var refused, declared atomic.Int64
+	job := engine.NewJob("slow")
+	declare := func(n int64) int64 {
+		defer func() {
+			if recover() != nil {
+				refused.Add(1)
+			}
+		}()
+		o.work()
+		engine.Range(job, 0, 1)
+		declared.Add(1)
+		return n
+	}
+	_, err := local.CollectWith(t.Context(), engine.Map(engine.Range(job, 0, slowRecords), declare), threeCores)
+	if err != nil || !o.seen.Load() || refused.Load() != slowRecords {
+		t.Errorf("%d operators were declared; calls overlap: %v, error %v", declared.Load(), o.seen.Load(), err)
+	}
+}
+
+// evenNumber can be copied only through its text, which an odd number can't be read from.
+type evenNumber struct{ n *int64 }
+
+func (e evenNumber) MarshalText() ([]byte, error) { return strconv.AppendInt(nil, *e.n, 10), nil }
+
+func (e *evenNumber) UnmarshalText(text []byte) error {
+	n := mustParse(string(text))
+	if n%2 != 0 {
+		return errors.New("odd")
+	}
+	e.n = &n
+	return nil
+}
+
+// TestSlowMapPassesResultsThatCannotBeCopied has a job that succeeds on one core, where nothing copies these results.
+func TestSlowMapPassesResultsThatCannotBeCopied(t *testing.T) {
+	var o overlap
+	numbers := slowMap(&o, slowRecords, func(n int64) evenNumber { return evenNumber{&n} })
+	got, err := local.CollectWith(t.Context(), engine.Map(numbers, func(e evenNumber) int64 { return *e.n }), threeCores)
+	if err != nil || len(got) != slowRecords || !o.seen.Load() {
+		t.Fatalf("%d records, calls overlap: %v, error %v", len(got), o.seen.Load(), err)
+	}
+	for i, n := range got {
+		if n != int64(i) {
+			t.Fatalf("record %d is %d", i, n)
+		}
 	}
 }

@@ -11,7 +11,7 @@ func InRun() bool { return calledBy("fletch/engine/exec.Program.Run") }
 
 // InTask is like InRun, but is also true within Program.Guard, and in the calls of a ParallelMap.
 func InTask() bool {
-	return calledBy("fletch/engine/exec.Program.") || calledBy("fletch/engine/exec.(*mapCall).run")
+	return calledBy("fletch/engine/exec.Program.") || calledBy("fletch/engine/exec.(*parallelMap).runAside")
 }
 
 // OnCoroutine reports whether the calling goroutine is that of a coroutine, and not one that the job's code has started.

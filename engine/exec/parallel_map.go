@@ -9,6 +9,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/coro"
+	"fletch/internal/base/data/batch"
 	"fletch/internal/base/plan"
 )
 
@@ -157,14 +158,27 @@ func (m *parallelMap) begin(one Vector) *mapCall {
 
 func (c *mapCall) claim() bool { return c.claimed.CompareAndSwap(false, true) }
 
-// run makes a call. It copies the result, which has to wait while later calls may use its memory again.
+// run makes a call.
 func (m *parallelMap) run(t *Task, c *mapCall) {
 	began := time.Now()
 	m.f(t, c.record, c.result, nil)
-	if clone := m.out.typ.Clone; clone != nil {
-		clone(c.result)
-	}
+	c.result = m.copied(c.result)
 	c.took = time.Since(began)
+}
+
+// copied returns a copy of a result, which has to wait while later calls may use its memory again. A result that its
+// codec refuses stays as it is, because the job would not fail here on one core.
+func (m *parallelMap) copied(result unsafe.Pointer) unsafe.Pointer {
+	typ := m.out.typ
+	if typ.Clone == nil {
+		return result
+	}
+	own := typ.Make(1).First
+	typ.Copy(own, result)
+	if batch.Catch(func() { typ.Clone(own) }) != nil {
+		return result
+	}
+	return own
 }
 
 // runAside is run for the call's own coroutine.
