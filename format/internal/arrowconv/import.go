@@ -100,7 +100,7 @@ func find(columns []string, name, prefix string) (int, *Error) {
 // columns, which must never be changed or used again. What it needs itself comes from mem. Bad rows stay in the result with arbitrary values.
 // All are reported, in order and once each. The error is an *Error: a struct lacks a column, or there are too many bad rows to report.
 func Record(columns []arrow.Array, n int, schema *arrow.Schema, mem memory.Allocator) (arrow.Record, []BadRow, error) {
-	c := &converter{mem: mem, row: func(i int) int { return i }}
+	c := &converter{mem: mem, leastShared: leastSharedBytes(columns), row: func(i int) int { return i }}
 	arrays := make([]arrow.Array, len(columns))
 	for i, f := range schema.Fields() {
 		arrays[i] = array.MakeFromData(c.field(columns[i], n, f, f.Name, never))
@@ -119,6 +119,8 @@ type converter struct {
 	row     func(i int) int // the row of the record that has the element i of the current column
 	badRows []BadRow
 	err     *Error // the first one that no quarantine helps with
+
+	leastShared int64 // see leastSharedBytes
 }
 
 // reportBad reports an element of a column that does not fit. Only the first one of a row counts.

@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/format/internal/flat"
+	"fletch/internal/base/data/batch"
 	"fletch/internal/base/data/zerocopy"
 )
 
@@ -31,7 +32,7 @@ func (c *converter) texts(a arrow.Array, absent func(int) bool) []*memory.Buffer
 		offsets[i+1] = int32(size)
 	}
 	checkTextBytes(size)
-	if size > 0 && isAdjacent(a, offsets) {
+	if int64(size) >= c.leastShared && isAdjacent(a, offsets) {
 		return []*memory.Buffer{buffer, memory.NewBufferBytes(a.(array.BinaryLike).ValueBytes())}
 	}
 	data, copied := makeBuffer[byte](c, size)
@@ -41,6 +42,20 @@ func (c *converter) texts(a arrow.Array, absent func(int) bool) []*memory.Buffer
 		}
 	}
 	return []*memory.Buffer{buffer, copied}
+}
+
+// leastSharedBytes returns the size from which the strings of a column are not copied. A string keeps all that was read
+// with it in memory, and operators count only what the records have. So the strings must be most of all columns, and
+// much more than the gaps between them.
+func leastSharedBytes(columns []arrow.Array) int64 {
+	const largeBytes = 256 << 10
+	var all int64
+	for _, a := range columns {
+		if a != nil {
+			all += batch.SizeOfArray(a.Data())
+		}
+	}
+	return max(all-all/4, largeBytes)
 }
 
 // isAdjacent reports whether the bytes of a column are already where the offsets say. A null may have bytes, too.

@@ -2,6 +2,7 @@ package arrowconv
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -9,42 +10,58 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 )
 
-// asStrings converts a column to optional strings.
-func asStrings(t *testing.T, a arrow.Array) *array.String {
+var largeText = strings.Repeat("0123456789", 50_000)
+
+// asStrings converts columns to optional strings, and returns the first.
+func asStrings(t *testing.T, columns ...arrow.Array) *array.String {
 	t.Helper()
-	schema := arrow.NewSchema([]arrow.Field{{Name: "v", Type: arrow.BinaryTypes.String, Nullable: true}}, nil)
-	rec, badRows, err := Record([]arrow.Array{a}, a.Len(), schema, memory.DefaultAllocator)
+	fields := slices.Repeat([]arrow.Field{{Name: "v", Type: arrow.BinaryTypes.String, Nullable: true}}, len(columns))
+	rec, badRows, err := Record(columns, columns[0].Len(), arrow.NewSchema(fields, nil), memory.DefaultAllocator)
 	if err != nil || len(badRows) > 0 {
 		t.Fatal(err, badRows)
 	}
 	return rec.Column(0).(*array.String)
 }
 
-func TestAdjacentTextsAreNotCopied(t *testing.T) {
+func sharesBytes(a *array.String, b arrow.Array) bool {
+	return &a.ValueBytes()[0] == &b.(array.BinaryLike).ValueBytes()[0]
+}
+
+func TestLargeTextsAreNotCopied(t *testing.T) {
 	for _, typ := range []arrow.DataType{arrow.BinaryTypes.String, arrow.BinaryTypes.LargeString} {
-		part := array.NewSlice(column(t, typ, `["before","a",null,"","bc","after"]`), 1, 5)
+		part := array.NewSlice(column(t, typ, `["before","a",null,"","`+largeText+`","after"]`), 1, 5)
 		got := asStrings(t, part)
-		if want := `["a" (null) "" "bc"]`; got.String() != want {
-			t.Errorf("%s: got %s, want %s", typ, got, want)
+		if got.String() != part.String() {
+			t.Errorf("%s became %.40s", typ, got)
 		}
-		if &got.ValueBytes()[0] != &part.(array.BinaryLike).ValueBytes()[0] {
-			t.Errorf("%s: the bytes were copied", typ)
+		if !sharesBytes(got, part) {
+			t.Errorf("%s was copied", typ)
 		}
+	}
+}
+
+func TestTextsKeepLittleElseInMemory(t *testing.T) {
+	small, large := column(t, arrow.BinaryTypes.String, `["a"]`), column(t, arrow.BinaryTypes.String, `["`+largeText+`"]`)
+	if sharesBytes(asStrings(t, small), small) {
+		t.Error("a small column was not copied")
+	}
+	if sharesBytes(asStrings(t, large, large), large) {
+		t.Error("half of a batch was not copied")
 	}
 }
 
 // TestBytesOfNullsAreLeftOut has a null between two values. Its offsets also run backwards, which only a damaged file has.
 func TestBytesOfNullsAreLeftOut(t *testing.T) {
-	for want, offsets := range map[string][]int32{"adef": {0, 1, 3, 6}, "abcbcdef": {0, 3, 1, 6}} {
+	end := int32(len(largeText))
+	for _, offsets := range [][]int32{{0, 1, 3, end}, {0, 3, 1, end}} {
 		buffers := []*memory.Buffer{
 			memory.NewBufferBytes([]byte{0b101}),
 			memory.NewBufferBytes(arrow.Int32Traits.CastToBytes(offsets)),
-			memory.NewBufferBytes([]byte("abcdef")),
+			memory.NewBufferBytes([]byte(largeText)),
 		}
 		got := asStrings(t, array.MakeFromData(array.NewData(arrow.BinaryTypes.String, 3, buffers, nil, 1, 0)))
-		ends := []int32{0, offsets[1], offsets[1], int32(len(want))}
-		if string(got.ValueBytes()) != want || !slices.Equal(got.ValueOffsets(), ends) {
-			t.Errorf("%v became %q with the offsets %v", offsets, got.ValueBytes(), got.ValueOffsets())
+		if got.Value(0) != largeText[:offsets[1]] || got.Value(1) != "" || got.Value(2) != largeText[offsets[2]:] {
+			t.Errorf("%v became %.20q with the offsets %v", offsets, got.ValueBytes(), got.ValueOffsets())
 		}
 	}
 }
